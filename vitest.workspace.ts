@@ -3,7 +3,8 @@ import { defineConfig } from 'vitest/config'
 import { RARE_COLLECTIONS, recycledForks } from './tools/test/pool.ts'
 import { SlowestFirst } from './tools/test/sequencer.ts'
 import { slowestFiles } from './tools/test/slowest-files.ts'
-import { filesInForm, filesWithLatencyBounds, PROJECTS, sizedFiles } from './tools/test/tiers.ts'
+import { slowestUntagged } from './tools/test/slowest-untagged.ts'
+import { filesInForm, filesWithLatencyBounds, PROJECTS, sizedFiles, withSlowTests } from './tools/test/tiers.ts'
 import { TIME_FACTOR } from './tools/test/time.ts'
 
 // Node loads the tests and the sources itself, as it does for programs. That is faster than Vite's module runner.
@@ -14,6 +15,7 @@ const shared = {
   testTimeout: 30_000 * TIME_FACTOR,
   hookTimeout: 30_000 * TIME_FACTOR,
   expect: { poll: { timeout: 10_000 * TIME_FACTOR } },
+  tags: [{ name: 'slow', description: 'Runs in `pnpm test:slow` instead of `pnpm test`.' }],
 }
 
 const env = {
@@ -37,20 +39,23 @@ function simulated(name: string, include: string[], variables: Record<string, st
 
 const isAskedFor = (name: string): boolean => process.argv.some((word) => word === name || word === `--project=${name}`)
 
+/** `pnpm test:slow` does not load the files that have no test for it. */
+const selected = (paths: string[]): string[] => (process.argv.includes('--tags-filter=slow') ? withSlowTests(paths) : paths)
+
 export default defineConfig({
   test: {
     globalSetup: ['tools/test/bundle.ts'],
     sequence: { sequencer: SlowestFirst },
-    ...(process.env['CI'] ? { reporters: ['default', slowestFiles] } : {}),
+    ...(process.env['CI'] ? { reporters: ['default', slowestFiles, slowestUntagged] } : {}),
     projects: [
-      simulated('deterministic', PROJECTS.deterministic),
+      simulated('deterministic', selected(PROJECTS.deterministic)),
       // These files need fresh modules. Only Vite's module runner can replace a module and load its importers again.
       {
         ssr: { resolve: { conditions: ['@mosaik/source'] } },
-        test: { ...shared, name: 'isolated', include: PROJECTS.isolated, experimental: {}, maxWorkers: '100%' },
+        test: { ...shared, name: 'isolated', include: selected(PROJECTS.isolated), experimental: {}, maxWorkers: '100%' },
       },
       // Tests on real sockets spend much of their time waiting. More than two at a time could starve their heartbeats.
-      project('smoke', PROJECTS.smoke, 1, 2),
+      project('smoke', selected(PROJECTS.smoke), 1, 2),
       project('demo', PROJECTS.demo, 1, 2),
       project('system', PROJECTS.system, 2, 2, {
         NODE_OPTIONS: `${env.NODE_OPTIONS} --import=${new URL('tools/dist/hook.js', import.meta.url).href}`,

@@ -57,7 +57,7 @@ stateMachineSuite(
 )
 
 // Runs a group of five in virtual time and kills its leader repeatedly. Each seed gives a different, reproducible run.
-it.each([1, 2, 3, 4, 5])('no money is lost with a leader: seed %i', async (seed) => {
+it.each([1, 2, 3, 4, 5])('no money is lost with a leader: seed %i', { tags: ['slow'] }, async (seed) => {
   await using cluster = await simGroup({ machine: () => new Accounts(), members: 5, seed, loss: 0.02 })
   await cluster.run(async () => {
     let moved = 0

@@ -10,7 +10,7 @@ async function skipsAnOrder(terminal: Terminal): Promise<void> {
   while (Number(await terminal.next(/^took order (\d+)$/m)) === expected) expected++
 }
 
-it('two copies of shop.ts share their orders and jobs, and leave on Ctrl+C', async () => {
+it('two copies of shop.ts share their orders and jobs, and leave on Ctrl+C', { tags: ['slow'] }, async () => {
   const terminals = [start('examples/shop.ts'), start('examples/shop.ts')]
   await Promise.all(terminals.map(skipsAnOrder))
   await Promise.any(terminals.map((terminal) => terminal.first(/^sent receipt 1$/m)))

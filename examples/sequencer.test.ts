@@ -73,6 +73,7 @@ it("'examples/tutorials/groups/sequencer.ts' gives late and slow consumers every
 
 it.each([1, 2, 3])(
   "'examples/tutorials/groups/sequencer.ts' serves a healthy consumer while others and leaders fail, seed %i",
+  { tags: ['slow'] },
   async (seed) => {
     await using world = simWorld({ seed, traceLines: 0 })
     await world.run(async () => {

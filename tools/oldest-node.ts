@@ -1,5 +1,5 @@
 /**
- * `node tools/oldest-node.ts [ARGUMENT…]` runs the tests of `pnpm test` on the oldest Node that all of Mosaik supports. Arguments go to
+ * `node tools/oldest-node.ts [ARGUMENT…]` runs the tests of `pnpm test` and `pnpm test:slow` on the oldest Node that all of Mosaik supports. Arguments go to
  * Vitest, and `--project` replaces the default projects.
  *
  * pnpm's scripts always run on the Node that the workspace pins, so this program installs the other one and starts Vitest with it.
@@ -22,7 +22,7 @@ if (!existsSync(node)) {
 }
 
 const given = process.argv.slice(2)
-const projects = given.some((word) => word.startsWith('--project')) ? [] : manifest.scripts.test.match(/--project \S+/g)!
+const projects = given.some((word) => word.startsWith('--project')) ? [] : manifest.scripts['test:slow'].match(/--project \S+/g)!
 const args = ['run', '--config', 'vitest.workspace.ts', ...projects.flatMap((flag) => flag.split(' ')), ...given]
 // With `TEST_NODE`, each test file fails unless it runs on that version.
 const env = { ...process.env, PATH: dirname(node) + delimiter + process.env['PATH'], TEST_NODE: VERSION }

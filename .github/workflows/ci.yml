@@ -13,9 +13,19 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  # These jobs run the steps of .ci/run side by side.
   check:
+    name: ${{ matrix.scripts }}
     runs-on: ubuntu-latest
     timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - scripts: format:check lint typecheck docs
+          - scripts: test
+          - scripts: test:slow
+          - scripts: test:system
     # The system tests install Debian's packages, and need root for network namespaces and mounts.
     container:
       image: buildpack-deps:bookworm
@@ -29,7 +39,10 @@ jobs:
           node-version-file: .node-version
           package-manager-cache: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - run: npx -y pnpm@12 install --frozen-lockfile
+      - if: matrix.scripts == 'test:system'
+        run: tools/system-packages.sh
+      - run: for script in ${{ matrix.scripts }}; do npx -y pnpm@12 run "$script" || exit; done
 
   oldest-node:
     runs-on: ubuntu-latest

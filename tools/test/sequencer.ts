@@ -5,7 +5,7 @@ import type { TestSpecification } from 'vitest/node'
  * The files that take longest. Vitest would start them late, because it starts with the largest files and these are
  * small.
  */
-const SLOW = /\/(?:group\/contribution|(?:seeds|large)\.long)\.test\.ts$/
+const SLOW = /\/(?:group\/contribution|(?:seeds\/\w+|large)\.long)\.test\.ts$/
 
 /**
  * Starts the slowest files first, so that no core waits for one of them at the end of the run. The `*.long` files

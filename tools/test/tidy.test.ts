@@ -144,7 +144,7 @@ describe('the package mosaik', () => {
 describe('the whole repository', () => {
   const texts = files('**/*.{ts,js,json,md,yaml,yml,txt}', '.*/**/*', '.ci/run', 'LICENSE').filter(isText)
 
-  it('contains no local path, registry host or note of unfinished work', () => {
+  it('contains no local path, registry host or note of unfinished work', { tags: ['slow'] }, () => {
     const forbidden = [
       String.raw`/(?:work|root|Users|home/[a-z]+)/`,
       String.raw`/tmp/(?!\W)`,

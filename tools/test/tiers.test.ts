@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import config from '../../vitest.workspace.ts'
 import { PARTS, textOf } from '../campaign/parts.ts'
+import { withSlowTests } from './tiers.ts'
 import { files, manifest, read } from './workspace.ts'
 
 const scripts = manifest('.').scripts ?? {}
@@ -21,11 +22,21 @@ describe('the tiers', () => {
 
   it('run every test file exactly once', () => {
     const suites = textOf(PARTS.find(({ name }) => name === 'suites')!.command(0, 0))
-    expect([scripts['test'], scripts['test:system'], suites].flatMap(filesOf).toSorted()).toEqual(tests)
+    expect([scripts['test:slow'], scripts['test:system'], suites].flatMap(filesOf).toSorted()).toEqual(tests)
+  })
+
+  it('run every test of the first files either in `pnpm test` or in `pnpm test:slow`', () => {
+    const filterOf = (command) => /--tags-filter=(\S+)/.exec(command)?.[1]
+    expect(['test', 'test:slow', 'test:system'].map((name) => filterOf(scripts[name]))).toEqual(['!slow', 'slow', undefined])
+    const [quick, slow] = [filesOf(scripts['test']), filesOf(scripts['test:slow'])]
+    expect(slow.filter((path) => !quick.includes(path) && !read(path).includes('@module-tag slow'))).toEqual([])
+    // `pnpm test:slow` finds its files by their text, so a tag in another form would run nowhere.
+    const sources = others(files('**/test/**/*.ts', 'examples/*.test.ts')).filter((path) => path !== 'tools/test/tiers.ts')
+    expect(matching(sources, /\btags:[^\n]*['"`]slow['"`]|@module-tag/).toSorted()).toEqual(withSlowTests(others(slow)).toSorted())
   })
 
   it('keep sockets and processes out of the deterministic tests', () => {
-    const deterministic = others(filesOf(scripts['test']).filter((path) => !path.endsWith('.smoke.test.ts')))
+    const deterministic = others(filesOf(scripts['test:slow']).filter((path) => !path.endsWith('.smoke.test.ts')))
     const sockets = /^import (?!type).* from 'node:(?:child_process|dgram|https?|net|worker_threads)'|test\/terminal\.ts'/m
     expect(matching(deterministic, sockets), 'name these files *.net.test.ts or *.process.test.ts').toEqual([])
   })
@@ -51,7 +62,9 @@ describe('the tiers', () => {
 
   it('are run by CI with the static checks, except the campaign', () => {
     const steps = Array.from(read('.ci/run').matchAll(/^ *step .* pnpm@12 (?:run )?(\S+)(?:$| &)/gm), ([, script]) => script)
-    expect(steps).toEqual(['test', 'format:check', 'lint', 'typecheck', 'docs', 'test:system'])
+    expect(steps).toEqual(['test', 'test:slow', 'format:check', 'lint', 'typecheck', 'docs', 'test:system'])
     expect(Object.keys(scripts)).toEqual(expect.arrayContaining(steps))
+    const jobs = Array.from(read('.github/workflows/ci.yml').matchAll(/^ +- scripts: (.+)$/gm), ([, names]) => names.split(' '))
+    expect(jobs.flat().toSorted()).toEqual(steps.toSorted())
   })
 })

@@ -20,7 +20,12 @@ export function filesWithLatencyBounds(): string[] {
 
 /** Returns the test files that have a quick and a full size. The campaign runs them again at full size. */
 export function sizedFiles(): string[] {
-  return tests.filter((path) => /^import .*\bsized\b.*\/time\.ts'$/m.test(read(path)))
+  return tests.filter((path) => /^import .*\bsized\b.*\/time\.ts'$/m.test(read(path)) || path.includes('/sim/test/seeds/'))
+}
+
+/** Returns those of the files that have a test with the tag `slow`. */
+export function withSlowTests(paths: readonly string[]): string[] {
+  return paths.filter((path) => /\btags: \['slow'\]|@module-tag slow\b/.test(read(path)))
 }
 
 /** Returns the tests of how collections behave. The projects `database` and `client` run them again, in those forms. */

@@ -58,19 +58,23 @@ function entriesOf(kind: EntryKind): fc.Arbitrary<CollectionEntry[]> {
 }
 
 describe.each(FORMATS)('an export as %s', (format) => {
-  it.each(Object.keys(KIND_ADAPTERS) as EntryKind[])('of a %s is harmless, and is imported as the same entries', async (kind) => {
-    await fc.assert(
-      fc.asyncProperty(entriesOf(kind), fc.constantFrom('file', `file.${format}`), async (entries, name) => {
-        const file = [...exportLines(entries, KIND_ADAPTERS[kind].fields, format)].join('')
-        expect((await read(file, { kind, name })).entries).toStrictEqual(entries)
-        expect(file).not.toMatch(/(?!\n)[\p{Cc}\u2028\u202e]/u)
-        if (format === 'jsonl') return
-        const cells = [...parse(file).flat(), ...file.split('\n').flatMap((line) => line.split(';').slice(1))]
-        expect(cells.filter((cell) => /^\s*[=+\-@＝]/.test(cell) && !/^-\d[\d.e+-]*$/.test(cell))).toEqual([])
-      }),
-      { numRuns: format === 'csv' ? 100 : 25 },
-    )
-  })
+  it.each(Object.keys(KIND_ADAPTERS) as EntryKind[])(
+    'of a %s is harmless, and is imported as the same entries',
+    { tags: ['slow'] },
+    async (kind) => {
+      await fc.assert(
+        fc.asyncProperty(entriesOf(kind), fc.constantFrom('file', `file.${format}`), async (entries, name) => {
+          const file = [...exportLines(entries, KIND_ADAPTERS[kind].fields, format)].join('')
+          expect((await read(file, { kind, name })).entries).toStrictEqual(entries)
+          expect(file).not.toMatch(/(?!\n)[\p{Cc}\u2028\u202e]/u)
+          if (format === 'jsonl') return
+          const cells = [...parse(file).flat(), ...file.split('\n').flatMap((line) => line.split(';').slice(1))]
+          expect(cells.filter((cell) => /^\s*[=+\-@＝]/.test(cell) && !/^-\d[\d.e+-]*$/.test(cell))).toEqual([])
+        }),
+        { numRuns: format === 'csv' ? 100 : 25 },
+      )
+    },
+  )
 })
 
 it.each(FORMATS)('an export as %s keeps the times at which entries expire', async (format) => {

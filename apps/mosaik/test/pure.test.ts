@@ -91,7 +91,7 @@ describe('text on a terminal', () => {
     expect(tableOf(columns, rows, Number.POSITIVE_INFINITY, paint)[1]).toBe('a long name  kept  日本語日本語日本語')
   })
 
-  it('makes a table of any length, in which one large cell does not widen the other rows', () => {
+  it('makes a table of any length, in which one large cell does not widen the other rows', { tags: ['slow'] }, () => {
     const large = 'x'.repeat(500_000)
     const rows = [[large, 'y'], ...Array.from({ length: 150_000 }, () => ['a', 'b'])]
     const lines = tableOf([{ title: 'A', min: 4 }, { title: 'B' }], rows, Infinity, (_, text) => text)

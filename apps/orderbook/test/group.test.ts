@@ -43,7 +43,7 @@ async function trade(group: SimHandle<OrderBook>, own: readonly TraderInstructio
   return unknown
 }
 
-it.each([1, 2, 3])('a new leader continues without an order lost or taken twice: seed %i', async (seed) => {
+it.each([1, 2, 3])('a new leader continues without an order lost or taken twice: seed %i', { tags: ['slow'] }, async (seed) => {
   const flow = new RandomFlow(seededPrng(seed))
   const sent = flow.instructions(1_200)
   const history: TraderInstruction[] = []

@@ -109,7 +109,7 @@ describe('CSV', () => {
     await expect(readAll(join(room, 'nowhere.csv'))).rejects.toMatchObject({ code: 'ENOENT' })
   })
 
-  it('is streamed: lines across the pieces of a large file keep their numbers', async () => {
+  it('is streamed: lines across the pieces of a large file keep their numbers', { tags: ['slow'] }, async () => {
     const count = 20_000
     const lines = Array.from({ length: count }, (_, i) => csvLine({ ...ORDER, sequence: i + 1, pair: 'P'.repeat(1 + (i % 64)) }))
     lines[12_344] = '"never closed'

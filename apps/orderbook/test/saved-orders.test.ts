@@ -149,7 +149,7 @@ describe('JSON', () => {
     for (const name of ['orders.json', 'orders.jsonl', 'orders.txt']) expect(await read(name, content)).toEqual(ORDERS)
   })
 
-  it('is read as an array of any size, with the line of each item', async () => {
+  it('is read as an array of any size, with the line of each item', { tags: ['slow'] }, async () => {
     const items = Array.from({ length: 20_000 }, (_, i) => ({ ...ORDERS[0], sequence: i + 1 }))
     expect(await read('large.json', JSON.stringify(items))).toHaveLength(items.length)
     const text = JSON.stringify([...items, { ...ORDERS[0], price: 7.5 }], null, 1)

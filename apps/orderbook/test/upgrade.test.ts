@@ -68,7 +68,7 @@ describe.each([
     return { cluster, buy, replace, [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose]() }
   }
 
-  it('a rolling release keeps the book, and the new rules apply once the last matcher has them', async () => {
+  it('a rolling release keeps the book, and the new rules apply once the last matcher has them', { tags: ['slow'] }, async () => {
     await using started = await market()
     const { cluster, buy, replace } = started
     const fills = []
@@ -85,7 +85,7 @@ describe.each([
     expect(await buy()).toBe(20)
   })
 
-  it('a rollback works until the upgrade, even after all matchers have run the new release', async () => {
+  it('a rollback works until the upgrade, even after all matchers have run the new release', { tags: ['slow'] }, async () => {
     await using started = await market()
     const { cluster, buy, replace } = started
     for (const machine of [current, previous]) {
@@ -94,7 +94,7 @@ describe.each([
     }
   })
 
-  it('after the upgrade, a matcher of the previous release stops, and its store stays usable', async () => {
+  it('after the upgrade, a matcher of the previous release stops, and its store stays usable', { tags: ['slow'] }, async () => {
     await using started = await market()
     const { cluster, buy, replace } = started
     for (const member of cluster.members) await replace(member, current)

@@ -17,7 +17,7 @@ async function start(...creators) {
   return { world, nodes, engines, logged }
 }
 
-it('slows an awaited loop down for replicas that read, and only once for one that does not', async () => {
+it('slows an awaited loop down for replicas that read, and only once for one that does not', { tags: ['slow'] }, async () => {
   const { world, nodes, engines } = await start(graphqlPubSub, graphqlPubSub, graphqlPubSub)
   const heard = [0, 0, 0]
   for (const [index, engine] of engines.entries()) await engine.subscribe('file', () => heard[index]++)

@@ -25,7 +25,7 @@ it.each([
   ['graphql-subscriptions', '1.0.0', () => import('../src/graphql-subscriptions.ts')],
   ['rate-limiter-flexible', '0.24.0', () => import('../src/rate-limiter-flexible.ts')],
   ['socket.io-adapter', '2.3.3', () => import('../src/socket.io.ts')],
-])('the adapter refuses %s %s', async (name, version, use) => {
+])('the adapter refuses %s %s', { tags: ['slow'] }, async (name, version, use) => {
   install(version)
   await expect(use()).rejects.toMatchObject({ code: 'ERR_UNSUPPORTED', message: expect.stringContaining(`${name} ${version}`) })
 })

@@ -17,7 +17,7 @@ describe('a store never evicts what another must keep', () => {
   it.each([
     ['the default, in a database', {}, (node) => node.database('app')],
     ['a given limit, in a standalone Map', { maxEntries: 5, maxBytes: 50_000 }, (node) => node.collections],
-  ])('under %s, even when that store has stopped', (_, limits, sourceOf) =>
+  ])('under %s, even when that store has stopped', { tags: ['slow'] }, (_, limits, sourceOf) =>
     onService({ replicas: 3, memoryLimit: '2MiB' }, async ({ nodes, logged }) => {
       const [cache, other] = [1, 2].map((at) => unstorageDriver(sourceOf(nodes[at]), { ...limits, timeout: '20s' }))
       const kept = unstorageDriver(sourceOf(nodes[0]), { maxBytes: Infinity, timeout: '20s' })
@@ -76,6 +76,7 @@ describe('a store never evicts what another must keep', () => {
 describe('default caches leave half of the memory', () => {
   it.each(sized(['all at once'], ['in turn', 'one after another', 'all at once']))(
     'when twelve in two processes and two databases fill %s',
+    { tags: ['slow'] },
     (order) =>
       onService({ replicas: 2, memoryLimit: '2MiB' }, async ({ nodes }) => {
         const dbs = nodes.flatMap((node) => [node.database('app'), node.database('other')])
@@ -94,6 +95,7 @@ describe('default caches leave half of the memory', () => {
 
   it(
     'when rate limits fill, whose counters take more than they count',
+    { tags: ['slow'] },
     onService({ replicas: 1, memoryLimit: '1MiB' }, async ({ nodes: [node] }) => {
       const limits = numbers(3).map((n) => rateLimitStore(node.database('app'), { name: `limits-${n}` }))
       for (const round of numbers(12))

@@ -101,7 +101,7 @@ describe('a request', () => {
 })
 
 describe('fetchSockets', () => {
-  it('returns more than the queues between two nodes hold', async () => {
+  it('returns more than the queues between two nodes hold', { tags: ['slow'] }, async () => {
     const { world, servers, join } = await start({}, [createAdapter, createAdapter])
     const clients = await Promise.all(Array.from({ length: 48 }, () => join(1)))
     for (const { socket } of clients) socket.data = Buffer.alloc(1_000_000)
@@ -176,7 +176,7 @@ it('names the replacement of an option of the Redis adapter', async () => {
 })
 
 describe('replicas', () => {
-  it('serve each other, also after a long silence', async () => {
+  it('serve each other, also after a long silence', { tags: ['slow'] }, async () => {
     const { world, servers, join, soon } = await start()
     const clients = []
     for (const index of [0, 1, 2]) {

@@ -216,7 +216,7 @@ describe('decodeCanonical', () => {
     expect([floats, floats.buffer.byteLength]).toEqual([Float32Array.of(1, 2), 8])
   })
 
-  test('accepts only bytes that canonical would write, and throws ERR_PROTOCOL otherwise', () => {
+  test('accepts only bytes that canonical would write, and throws ERR_PROTOCOL otherwise', { tags: ['slow'] }, () => {
     const judge = (bytes: Uint8Array): void => {
       const layout = bytes.length % 2 === 0 ? 'encoded' : () => 'encoded'
       let value: CanonicalValue

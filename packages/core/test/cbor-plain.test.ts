@@ -58,7 +58,7 @@ test('states that members of different versions compare have the bytes of the fi
 })
 
 describe('the fast path', () => {
-  test('writes what cbor-x writes, and reads what cbor-x reads (property)', () => {
+  test('writes what cbor-x writes, and reads what cbor-x reads (property)', { tags: ['slow'] }, () => {
     fc.assert(
       fc.property(plain, (value) => {
         const bytes = encodePlain(value)
@@ -69,7 +69,7 @@ describe('the fast path', () => {
     )
   })
 
-  test('agrees with the general decoder on invalid and mutated bytes (property)', () => {
+  test('agrees with the general decoder on invalid and mutated bytes (property)', { tags: ['slow'] }, () => {
     const judge = (bytes: Uint8Array): void => {
       const value = decodePlain(bytes)
       if (value !== OTHER) expect(value).toEqual(general(bytes))
@@ -150,7 +150,7 @@ describe('the fast path', () => {
     expect(decodePlain(Uint8Array.of(0x61, 0xe9))).toBe('\ufffd')
   })
 
-  test('a cached string is distinguished from all that differ in two letters, also in the same slot', () => {
+  test('a cached string is distinguished from all that differ in two letters, also in the same slot', { tags: ['slow'] }, () => {
     const decoded = (text: string): unknown => decodePlain(Uint8Array.of(0x60 + text.length, ...Buffer.from(text)))
     const wrong: string[] = []
     for (let length = 1; length <= 13; length++) {
@@ -182,7 +182,7 @@ describe('the fast path', () => {
   })
 })
 
-test('field names have the same bytes whatever the previous value had in their place (property)', () => {
+test('field names have the same bytes whatever the previous value had in their place (property)', { tags: ['slow'] }, () => {
   const name = fc.constantFrom('', 'a', 'b', 'bé', 'é', '0', 'elevenchars', 'twelve chars', '€€€', 'elevenchar€')
   const row = fc.array(fc.tuple(name, fc.oneof(fc.nat(), fc.string({ maxLength: 900, size: 'max' }))), { maxLength: 5 })
   fc.assert(

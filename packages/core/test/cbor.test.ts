@@ -40,7 +40,7 @@ describe('round trip', () => {
     )
   })
 
-  test('an object of 70 000 keys', () => {
+  test('an object of 70 000 keys', { tags: ['slow'] }, () => {
     const value = Object.fromEntries(Array.from({ length: 70_000 }, (_, i) => [`k${i}`, i]))
     expect(codec.decode(codec.encode(value))).toEqual(value)
   })

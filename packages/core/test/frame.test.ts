@@ -302,7 +302,7 @@ describe('memory of batches', () => {
     return batches
   }
 
-  it('is reused once its batch is done, and not before', () => {
+  it('is reused once its batch is done, and not before', { tags: ['slow'] }, () => {
     const writer = new LinkFrameWriter()
     const kept = fill(writer, 1000)
     const copies = kept.map(({ bytes }) => bytes.slice())

@@ -140,7 +140,7 @@ describe('signatures', () => {
     expect(verify(peerIdFromPublicKey(new Uint8Array(32).fill(255)), bytes, new Uint8Array(64))).toBe(false)
   })
 
-  test('verify for more peers than the key cache holds', () => {
+  test('verify for more peers than the key cache holds', { tags: ['slow'] }, () => {
     const bytes = Uint8Array.of(1)
     for (let i = 0; i < 4200; i++) {
       const publicKey = new Uint8Array(32)

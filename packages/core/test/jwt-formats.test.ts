@@ -18,6 +18,7 @@ const signatureOf = (key) => jwtValidator({ keys: [key] }).signature
 
 it.each(Object.entries({ ES256: 'P-256', ES384: 'P-384', ES512: 'P-521', ES256K: 'secp256k1', EdDSA: '' }))(
   '%s: every format means the same key, and a public key does not sign',
+  { tags: ['slow'] },
   (alg, namedCurve) => {
     const { publicKey, privateKey } = namedCurve ? generateKeyPairSync('ec', { namedCurve }) : generateKeyPairSync('ed25519')
     const raw = publicJwtKey({ alg, key: Buffer.from(privateKey.export({ format: 'jwk' }).d, 'base64url') })

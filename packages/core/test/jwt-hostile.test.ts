@@ -139,7 +139,7 @@ describe('mutation', () => {
   const validators = new Map(keys.map(([alg, mine]) => [alg, jwtValidator({ keys: [alg.startsWith('HS') ? mine : publicJwtKey(mine)] })]))
   const tokens = new Map(keys.map(([alg, mine]) => [alg, issue({ key: mine })]))
 
-  it.each(algorithms)('%s: a changed byte is noticed', (alg) => {
+  it.each(algorithms)('%s: a changed byte is noticed', { tags: ['slow'] }, (alg) => {
     const validator = validators.get(alg)
     const token = tokens.get(alg) as Uint8Array
     const step = alg === 'ES384' || alg === 'ES512' ? 5 : 1 // these algorithms are slow
@@ -190,7 +190,7 @@ describe('mutation', () => {
     )
   })
 
-  it('property: correctly signed payloads of any JSON are accepted, or rejected with a reason', () => {
+  it('property: correctly signed payloads of any JSON are accepted, or rejected with a reason', { tags: ['slow'] }, () => {
     const time = fc.oneof(fc.double(), fc.integer(), fc.constantFrom(now / 1000, now / 1000 + 1, null, '1', undefined))
     const claims = fc.record({
       sub: fc.constantFrom<unknown>(peer, 'x', 1, undefined),

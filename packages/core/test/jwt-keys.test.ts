@@ -279,7 +279,7 @@ describe('the signature of a validator', () => {
     for (const [a, b] of same) expect(signature(a)).toBe(signature(b))
   })
 
-  it('property: claims share a signature exactly when they are the same JSON', () => {
+  it('property: claims share a signature exactly when they are the same JSON', { tags: ['slow'] }, () => {
     // A member named __proto__ is rejected, so it is filtered out.
     const plainJson = fc.jsonValue({ maxDepth: 2 }).filter((value) => !JSON.stringify(value).includes('"__proto__"'))
     const claims = fc.dictionary(fc.string({ maxLength: 3 }), plainJson, { maxKeys: 3 }) as fc.Arbitrary<Record<string, unknown>>

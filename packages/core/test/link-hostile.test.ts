@@ -16,7 +16,7 @@ const honest = concat([
 ])
 
 describe('untrusted bytes', () => {
-  it('random or mutated, give messages and then one typed end', async () => {
+  it('random or mutated, give messages and then one typed end', { tags: ['slow'] }, async () => {
     const mutated = fc.array(fc.tuple(fc.nat(honest.length - 1), fc.nat(255)), { minLength: 1, maxLength: 6 }).map((changes) => {
       const copy = honest.slice()
       for (const [at, value] of changes) copy[at] = value

@@ -161,7 +161,7 @@ describe.each([
   ['system', () => systemPrng],
 ] as const)('%s randomness', (_name, make) => {
   const prng = make()
-  test('is uniform enough', () => {
+  test('is uniform enough', { tags: ['slow'] }, () => {
     const buckets = new Array<number>(16).fill(0)
     const n = 16_000
     for (let i = 0; i < n; i++) buckets[prng.uint32() >>> 28]!++

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { caught } from './support/caught.ts'
 import { collect } from './support/collect.ts'
 
-test('a queue does what an array does', () => {
+test('a queue does what an array does', { tags: ['slow'] }, () => {
   const step = fc.oneof(fc.constant('shift' as const), fc.constant('clear' as const), fc.nat(200))
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {

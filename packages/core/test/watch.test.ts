@@ -116,7 +116,7 @@ describe('changed', () => {
     await expect(watch.until(() => true, { signal: controller.signal })).rejects.toBe('stop')
   })
 
-  test('ten thousand waiters leave nothing behind', async () => {
+  test('ten thousand waiters leave nothing behind', { tags: ['slow'] }, async () => {
     const watch = createWatch(0)
     const { signal } = new AbortController()
     const waiters = Array.from({ length: 10_000 }, () => watch.changed({ signal }))

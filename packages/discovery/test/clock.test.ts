@@ -11,7 +11,7 @@ const TEN_MINUTES = 600_000
 test.each([
   ['fast', TEN_MINUTES, 'ahead of'],
   ['slow', -TEN_MINUTES, 'behind'],
-] as const)('a clock ten minutes %s is refused visibly and disturbs nobody else', async (_, clockSkew, direction) => {
+] as const)('a clock ten minutes %s is refused visibly and disturbs nobody else', { tags: ['slow'] }, async (_, clockSkew, direction) => {
   await using world = simWorld({ seed: clockSkew })
   const nodes = await simNetwork(world, 4)
   await converged(world, nodes)

@@ -15,6 +15,7 @@ test.each([2, 10, 50])(
 
 test(
   'connections do not grow with the network: what nobody needs any more is given up, and gossip still reaches everyone',
+  { tags: ['slow'], timeout: LONG },
   async () => {
     await using world = simWorld({ seed: 'tidy' })
     const nodes = await simNetwork(world, 40)
@@ -31,5 +32,4 @@ test(
     await world.run(Promise.all(everyone), { within: 1000 })
     expect(fetches()).toBe(before)
   },
-  LONG,
 )

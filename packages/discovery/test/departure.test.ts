@@ -18,7 +18,7 @@ test('a graceful departure is seen at once by everyone', async () => {
   await closeAll(world, rest)
 })
 
-test('a last-moment change does not supersede the departure', async () => {
+test('a last-moment change does not supersede the departure', { tags: ['slow'] }, async () => {
   // Two statements with equal dates would be ordered by digest. Try sixteen seeds, so that some order them wrongly.
   for (let seed = 0; seed < 16; seed++) {
     await using world = simWorld({ seed: `last moment ${seed}` })
@@ -33,7 +33,7 @@ test('a last-moment change does not supersede the departure', async () => {
   }
 })
 
-test('a node that joins minutes later logs no clock warning for old departures', async () => {
+test('a node that joins minutes later logs no clock warning for old departures', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 'late' })
   const nodes = await simNetwork(world, 3)
   await converged(world, nodes)

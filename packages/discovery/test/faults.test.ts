@@ -87,27 +87,23 @@ function agree(members: readonly Member[]): boolean {
   })
 }
 
-test.each([1, 2, 3])(
-  'after faults of every kind all catalogs agree again (seed %d)',
-  async (seed) => {
-    await using world = simWorld({ seed, loss: 0.02 })
-    const prng = seededPrng(`faults ${seed}`)
-    const members: Member[] = []
-    while (members.length < 8) await grow(world, members, prng)
-    for (let i = 0; i < FAULTS; i++) {
-      await world.run(500 + 6000 * prng.float())
-      await fault(world, members, prng)
-    }
-    world.heal()
-    let waited = 0
-    while (!agree(members) && waited < 90) {
-      await world.run('1s')
-      waited++
-    }
-    expect(agree(members), `not after ${waited} s`).toBe(true)
-    // The catalogs stay correct: no departed node comes back.
-    await world.run('30s')
-    expect(agree(members)).toBe(true)
-  },
-  LONG,
-)
+test.each([1, 2, 3])('after faults of every kind all catalogs agree again (seed %d)', { tags: ['slow'], timeout: LONG }, async (seed) => {
+  await using world = simWorld({ seed, loss: 0.02 })
+  const prng = seededPrng(`faults ${seed}`)
+  const members: Member[] = []
+  while (members.length < 8) await grow(world, members, prng)
+  for (let i = 0; i < FAULTS; i++) {
+    await world.run(500 + 6000 * prng.float())
+    await fault(world, members, prng)
+  }
+  world.heal()
+  let waited = 0
+  while (!agree(members) && waited < 90) {
+    await world.run('1s')
+    waited++
+  }
+  expect(agree(members), `not after ${waited} s`).toBe(true)
+  // The catalogs stay correct: no departed node comes back.
+  await world.run('30s')
+  expect(agree(members)).toBe(true)
+})

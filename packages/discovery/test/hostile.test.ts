@@ -270,7 +270,7 @@ test.each([
   await undisturbed(s)
 })
 
-test('two nodes that share a key do not flood the network', async () => {
+test('two nodes that share a key do not flood the network', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 'clones' })
   const nodes = await simNetwork(world, 2)
   await converged(world, nodes)

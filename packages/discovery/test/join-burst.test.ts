@@ -31,7 +31,7 @@ async function comparisonsWhile(world: SimWorld, { discovery, metrics }: Node, e
   return metric(metrics, 'mosaik.discovery.catalog.syncs') - before
 }
 
-test('no catalogs are compared while many peers arrive, unless that never ends', async () => {
+test('no catalogs are compared while many peers arrive, unless that never ends', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 'rush' })
   const [node] = await pair(world, { announceInterval: '1s' })
   const entries = await strangers(world, 190)
@@ -48,7 +48,7 @@ test('announcements lost in a join burst arrive within a second after it', async
   expect(neighbour.discovery.catalog.value.size).toBe(41)
 })
 
-test('nodes of a growing network dial few neighbours, and the others when it has stopped growing', async () => {
+test('nodes of a growing network dial few neighbours, and the others when it has stopped growing', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 'growing' })
   const options = { announceInterval: '2m' } as const
   const nodes = await simNetwork(world, 33, options)

@@ -23,7 +23,7 @@ async function bootstrapped(world: SimWorld, discovery: Node['discovery']) {
 
 test(
   'a bootstrap node only introduces a crowd of newcomers, and each ends its start with the whole catalog',
-  { timeout: LONG },
+  { tags: ['slow'], timeout: LONG },
   async () => {
     await using world = newWorld()
     const nodes = await settled(world)
@@ -57,7 +57,7 @@ test(
 
 test(
   'a large entry reaches each node with one fetch, and nodes that change at once do not block each other',
-  { timeout: LONG },
+  { tags: ['slow'], timeout: LONG },
   async () => {
     await using world = newWorld()
     const nodes = await settled(world)
@@ -74,7 +74,7 @@ test(
   },
 )
 
-test('a partition heals within seconds, however long it has lasted', { timeout: LONG }, async () => {
+test('a partition heals within seconds, however long it has lasted', { tags: ['slow'], timeout: LONG }, async () => {
   await using world = newWorld()
   const nodes = await settled(world)
   const marks = () => nodes.flatMap(({ discovery }) => [...discovery.catalog.value].filter((entry) => entry.unreachableSince !== undefined))

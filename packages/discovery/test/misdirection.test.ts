@@ -21,7 +21,7 @@ function sybils(now: number, address: string, tag: string): Statement[] {
   })
 }
 
-test('a member that invents peers at the address of another one does not make everyone dial it', async () => {
+test('a member that invents peers at the address of another one does not make everyone dial it', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 'misdirected' })
   const nodes = await simNetwork(world, 3)
   await converged(world, nodes)

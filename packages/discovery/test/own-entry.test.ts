@@ -88,7 +88,7 @@ describe('the entry of this node', () => {
     expect(me.entry).toBe(before)
   })
 
-  test('unsigned changes run at most a second ahead of the clock; signed ones each get a version', () => {
+  test('unsigned changes run at most a second ahead of the clock; signed ones each get a version', { tags: ['slow'] }, () => {
     const me = own(0)
     for (let i = 0; i < 3000; i++) me.addTags([`${i}`], 0)
     expect(me.entry.updatedAt).toBe(1000)

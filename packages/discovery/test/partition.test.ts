@@ -33,6 +33,7 @@ test('two nodes cut off for longer than purgeAfter find each other again by them
 
 test.each([1, 2, 3])(
   'halves of five nodes each, none of them lonely, merge after a long partition (seed %d)',
+  { tags: ['slow'], timeout: LONG },
   async (seed) => {
     await using world = simWorld({ seed })
     const nodes = await simNetwork(world, 10, FAST)
@@ -47,7 +48,6 @@ test.each([1, 2, 3])(
     await converged(world, nodes, 60_000)
     await closeAll(world, nodes)
   },
-  LONG,
 )
 
 test('a node finds its bootstrap node when that one starts later', async () => {

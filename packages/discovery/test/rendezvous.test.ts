@@ -35,7 +35,7 @@ test('the id of a peer is enough to dial it when its addresses are known', async
   await closeAll(world, [a, b, c])
 })
 
-test('a peer found by rendezvous is dialled unless the catalog has it at that address', async () => {
+test('a peer found by rendezvous is dialled unless the catalog has it at that address', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 'shown' })
   const others = await simNetwork(world, 14)
   await converged(world, others)

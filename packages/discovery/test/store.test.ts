@@ -165,7 +165,7 @@ test('matches a simple reference model for any order of statements (property)', 
   )
 })
 
-test('two stores are equal after one exchange of what differs (property)', () => {
+test('two stores are equal after one exchange of what differs (property)', { tags: ['slow'] }, () => {
   const now = 100
   fc.assert(
     fc.property(sayings, sayings, (left, right) => {

@@ -31,7 +31,7 @@ test('every message comes back as it was (property)', () => {
   )
 })
 
-test('mutated messages are another message or a typed error (fuzz)', () => {
+test('mutated messages are another message or a typed error (fuzz)', { tags: ['slow'] }, () => {
   fc.assert(
     fc.property(message, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 }), fc.nat(), (sent, changes, cut) => {
       let encoded = encodeSync(sent)

@@ -114,7 +114,7 @@ describe('a process that is killed', () => {
 })
 
 describe('a live node', () => {
-  test('is not marked unreachable by a peer that suspects it endlessly', async () => {
+  test('is not marked unreachable by a peer that suspects it endlessly', { tags: ['slow'] }, async () => {
     await using world = simWorld({ seed: 'liar' })
     const nodes = await network(world, 12)
     const [victim] = nodes as [Node]
@@ -145,7 +145,7 @@ describe('a live node', () => {
     }
   })
 
-  test('is not unreachable when it leaves or when connections are given up', async () => {
+  test('is not unreachable when it leaves or when connections are given up', { tags: ['slow'] }, async () => {
     await using world = simWorld({ seed: 'leave' })
     const nodes = await network(world, 10)
     const leaving = nodes.pop() as Node
@@ -174,20 +174,24 @@ test('a process that is stopped is unreachable, and is not when it goes on', asy
   expect(shown([victim, ...nodes])).toEqual(new Set())
 })
 
-test.each(sized([1], [1, 2, 3]))('each side of a partition marks the other unreachable until it heals (seed %d)', async (seed) => {
-  await using world = simWorld({ seed: `halves ${seed}` })
-  const nodes = await network(world, 12)
-  const [left, right] = [nodes.slice(0, 7), nodes.slice(7)]
-  world.partition(left.map(({ endpoint }) => endpoint))
-  await world.run('30s')
-  expect(shown(left)).toEqual(new Set(right.map(({ id }) => id)))
-  expect(shown(right)).toEqual(new Set(left.map(({ id }) => id)))
-  world.heal()
-  await world.run('75s')
-  expect(shown(nodes)).toEqual(new Set())
-})
+test.each(sized([1], [1, 2, 3]))(
+  'each side of a partition marks the other unreachable until it heals (seed %d)',
+  { tags: ['slow'] },
+  async (seed) => {
+    await using world = simWorld({ seed: `halves ${seed}` })
+    const nodes = await network(world, 12)
+    const [left, right] = [nodes.slice(0, 7), nodes.slice(7)]
+    world.partition(left.map(({ endpoint }) => endpoint))
+    await world.run('30s')
+    expect(shown(left)).toEqual(new Set(right.map(({ id }) => id)))
+    expect(shown(right)).toEqual(new Set(left.map(({ id }) => id)))
+    world.heal()
+    await world.run('75s')
+    expect(shown(nodes)).toEqual(new Set())
+  },
+)
 
-test('a node that is cut off sees nobody, and everybody when it is back', async () => {
+test('a node that is cut off sees nobody, and everybody when it is back', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 'alone' })
   const nodes = await network(world, 30)
   const [alone, ...others] = nodes as [Node, ...Node[]]
@@ -200,7 +204,7 @@ test('a node that is cut off sees nobody, and everybody when it is back', async 
   expect(shown(nodes)).toEqual(new Set())
 })
 
-test('a machine with half of the nodes that goes down is noticed as a whole', async () => {
+test('a machine with half of the nodes that goes down is noticed as a whole', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 'machine' })
   const nodes = await network(world, 30)
   const dead = nodes.splice(15)
@@ -209,15 +213,11 @@ test('a machine with half of the nodes that goes down is noticed as a whole', as
   expect(shown(nodes)).toEqual(new Set(dead.map(({ id }) => id)))
 })
 
-test(
-  'a loss costs each node a few messages, however large the network is',
-  async () => {
-    const [small, large] = [await costOfLoss(10), await costOfLoss(40)]
-    expect(small).toBeLessThan(10)
-    expect(large).toBeLessThan(10)
-  },
-  LONG,
-)
+test('a loss costs each node a few messages, however large the network is', { tags: ['slow'], timeout: LONG }, async () => {
+  const [small, large] = [await costOfLoss(10), await costOfLoss(40)]
+  expect(small).toBeLessThan(10)
+  expect(large).toBeLessThan(10)
+})
 
 /** Returns the number of messages that each node receives about one suspicion. */
 async function costOfLoss(size: number): Promise<number> {

@@ -41,6 +41,7 @@ describe('values', () => {
 
   it(
     'may have 16 MiB, and a larger one fails with ERR_TOO_LARGE or ERR_HANDLER_FAILED',
+    { tags: ['slow'] },
     staged(async ({ nodes }) => {
       const [server, client] = await nodes(2)
       const Bytes = defineFunction('bytes', { input: bytes, output: bytes })
@@ -153,6 +154,7 @@ describe('errors', () => {
 
   it(
     'ERR_OFFLINE comes at once when 65 536 calls or 256 MiB wait on the node',
+    { tags: ['slow'] },
     staged(async ({ node, timed }) => {
       const { functions } = await node()
       const Bytes = defineFunction('bytes', { input: { ...bytes } })

@@ -78,6 +78,7 @@ it(
 
 it(
   'a node serves 4096 functions, and one more throws ERR_TOO_LARGE',
+  { tags: ['slow'] },
   staged(async ({ node }) => {
     const [server, client] = [await node(), await node()]
     const all = times(4096, (i) => defineFunction<void, number>(`f${i}`))

@@ -178,40 +178,43 @@ describe('closing', () => {
   )
 })
 
-it.each([1, 2, 3, 4])('under broken connections, no call starts twice and none that is reported as not run has run (seed %d)', (seed) =>
-  staged(
-    async ({ nodes, world, sleep, timed }) => {
-      const [client, ...servers] = await nodes(4)
-      const started: number[] = []
-      const random = (below: number): number => world.prng.uint32() % below
-      const serve = ({ functions }: TestNode) =>
-        functions.serve(Once, (n) => (started.push(n), sleep(random(80)).then(() => n)), { concurrency: 3 })
-      const handlers = servers.map(serve)
-      const once = client.functions.caller(Once)
-      const calls = []
-      for (let n = 0; n < 600; n++) {
-        calls.push(timed(once.call(n, { timeout: 1 + random(400), ...(n % 3 === 0 && { key: `${n}` }) })))
-        const at = random(3)
-        const server = servers[at] as TestNode
-        if (random(40) === 0) world.breakConnection(client.endpoint, server.endpoint)
-        if (random(40) === 0) {
-          void handlers[at]?.close({ timeout: random(40) })
-          handlers[at] = serve(server)
+it.each([1, 2, 3, 4])(
+  'under broken connections, no call starts twice and none that is reported as not run has run (seed %d)',
+  { tags: ['slow'] },
+  (seed) =>
+    staged(
+      async ({ nodes, world, sleep, timed }) => {
+        const [client, ...servers] = await nodes(4)
+        const started: number[] = []
+        const random = (below: number): number => world.prng.uint32() % below
+        const serve = ({ functions }: TestNode) =>
+          functions.serve(Once, (n) => (started.push(n), sleep(random(80)).then(() => n)), { concurrency: 3 })
+        const handlers = servers.map(serve)
+        const once = client.functions.caller(Once)
+        const calls = []
+        for (let n = 0; n < 600; n++) {
+          calls.push(timed(once.call(n, { timeout: 1 + random(400), ...(n % 3 === 0 && { key: `${n}` }) })))
+          const at = random(3)
+          const server = servers[at] as TestNode
+          if (random(40) === 0) world.breakConnection(client.endpoint, server.endpoint)
+          if (random(40) === 0) {
+            void handlers[at]?.close({ timeout: random(40) })
+            handlers[at] = serve(server)
+          }
+          await sleep(random(12))
         }
-        await sleep(random(12))
-      }
-      const codes = (await Promise.all(calls)).map(({ error }) => error?.code ?? 'OK')
-      await sleep(1000)
-      expect(new Set(started).size).toBe(started.length)
-      expect(started.filter((n) => ['ERR_OFFLINE', 'ERR_BUSY'].includes(codes[n] as string))).toEqual([])
-      expect([...counts(codes).keys()].toSorted()).toEqual(['ERR_BUSY', 'ERR_OFFLINE', 'ERR_TIMEOUT', 'ERR_UNKNOWN', 'OK'])
-      expect(client.functions.describe()[0]?.stats.inflight).toBe(0)
-    },
-    { seed, jitter: 0.5 },
-  )(),
+        const codes = (await Promise.all(calls)).map(({ error }) => error?.code ?? 'OK')
+        await sleep(1000)
+        expect(new Set(started).size).toBe(started.length)
+        expect(started.filter((n) => ['ERR_OFFLINE', 'ERR_BUSY'].includes(codes[n] as string))).toEqual([])
+        expect([...counts(codes).keys()].toSorted()).toEqual(['ERR_BUSY', 'ERR_OFFLINE', 'ERR_TIMEOUT', 'ERR_UNKNOWN', 'OK'])
+        expect(client.functions.describe()[0]?.stats.inflight).toBe(0)
+      },
+      { seed, jitter: 0.5 },
+    )(),
 )
 
-it('a node accepts an entry with 4096 functions, and passes it on', () =>
+it('a node accepts an entry with 4096 functions, and passes it on', { tags: ['slow'] }, () =>
   staged(async ({ world }) => {
     const [first, second, third] = [await world.endpoint('test'), await world.endpoint('test'), await world.endpoint('test')]
     world.partition(first, third)
@@ -223,7 +226,8 @@ it('a node accepts an entry with 4096 functions, and passes it on', () =>
     const client = await createDiscovery(third, { bootstrap: second.addresses })
     const catalog = await client.catalog.until((now) => now.has(first.id))
     expect([...(catalog.get(first.id)?.functions ?? [])]).toEqual(ids)
-  })())
+  })(),
+)
 
 it(
   "while the functions close, running calls still reach the node's own handlers, and other calls do not",

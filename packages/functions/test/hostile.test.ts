@@ -69,6 +69,7 @@ describe('a caller harms only its own link', () => {
 
   it(
     'when it keeps calling without reading: its calls are refused, and then its link ends',
+    { tags: ['slow'] },
     staged(async ({ nodes, sleep }) => {
       const [server, hostile, honest] = await nodes(3)
       const large = new Uint8Array(2 ** 20)
@@ -185,6 +186,7 @@ it('above 512 MiB of half-received values, the link that has stalled longest end
 
 it(
   'a reply that its caller does not read keeps neither the metadata nor the entry of its call in memory',
+  { tags: ['slow'] },
   staged(async ({ nodes, sleep }) => {
     const [server, hostile] = await nodes(2)
     const contexts: WeakRef<object>[] = []

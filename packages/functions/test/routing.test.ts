@@ -35,6 +35,7 @@ describe('choosing a handler', () => {
 
   it.each([1, 64])(
     'a slow handler gets at most a fiftieth of the calls, and its share again once it is fast, with %d at a time',
+    { tags: ['slow'] },
     (inflight) =>
       staged(
         async ({ nodes, sleep }) => {

@@ -157,6 +157,7 @@ it(
 
 it(
   'a call that was refused for unsent results runs once they are sent, although a stream keeps the link busy',
+  { tags: ['slow'] },
   staged(async ({ nodes, sleep, timed }) => {
     const [client, server] = await nodes(2)
     const [Blobs, Blob] = [defineStreamingFunction<void, Uint8Array>('blobs'), defineFunction<number, Uint8Array>('blob')]
@@ -179,27 +180,30 @@ it(
   }),
 )
 
-it.each(['leaves', 'times out', 'is lost'])('a generator that cannot be ended frees its place when its caller %s', (how) =>
-  staged(async ({ nodes, world, sleep }) => {
-    const [client, server] = await nodes(2)
-    const woken = Promise.withResolvers<void>()
-    async function* stuck(): AsyncGenerator<number> {
-      yield 0
-      await woken.promise
-      yield 1
-    }
-    const handler = server.functions.serve(Count, stuck, { concurrency: 1 })
-    const caller = client.functions.caller(Count, { timeout: '5s' })
-    for (let i = 0; i < 3; i++) {
-      const results = caller.call(0)[Symbol.asyncIterator]()
-      expect(await results.next()).toMatchObject({ value: 0 })
-      if (how === 'is lost') world.breakConnection(client.endpoint, server.endpoint)
-      await Promise.allSettled([how === 'leaves' ? results.return?.() : results.next()])
-    }
-    await sleep(100)
-    woken.resolve()
-    await sleep(2_000)
-    expect(handler.stats).toMatchObject({ failed: 3, inflight: 0 })
-    expect(server.warnings).toEqual([expect.stringContaining("pass the call's signal")])
-  })(),
+it.each(['leaves', 'times out', 'is lost'])(
+  'a generator that cannot be ended frees its place when its caller %s',
+  { tags: ['slow'] },
+  (how) =>
+    staged(async ({ nodes, world, sleep }) => {
+      const [client, server] = await nodes(2)
+      const woken = Promise.withResolvers<void>()
+      async function* stuck(): AsyncGenerator<number> {
+        yield 0
+        await woken.promise
+        yield 1
+      }
+      const handler = server.functions.serve(Count, stuck, { concurrency: 1 })
+      const caller = client.functions.caller(Count, { timeout: '5s' })
+      for (let i = 0; i < 3; i++) {
+        const results = caller.call(0)[Symbol.asyncIterator]()
+        expect(await results.next()).toMatchObject({ value: 0 })
+        if (how === 'is lost') world.breakConnection(client.endpoint, server.endpoint)
+        await Promise.allSettled([how === 'leaves' ? results.return?.() : results.next()])
+      }
+      await sleep(100)
+      woken.resolve()
+      await sleep(2_000)
+      expect(handler.stats).toMatchObject({ failed: 3, inflight: 0 })
+      expect(server.warnings).toEqual([expect.stringContaining("pass the call's signal")])
+    })(),
 )

@@ -129,7 +129,7 @@ describe('a report on the wire', () => {
   })
 })
 
-test('the largest report fits into a message, and says what it leaves out', () => {
+test('the largest report fits into a message, and says what it leaves out', { tags: ['slow'] }, () => {
   const peers = Array.from({ length: 300 }, () => ({
     peerId: PEER,
     isConnected: true,

@@ -49,7 +49,7 @@ function factsOf(log: Log): unknown {
   return [bare(each), each.map(({ index }) => [log.describe(index), log.bytesBetween(0, index)])]
 }
 
-it('an append decodes into runs that stand for the same entries and the same bytes', () => {
+it('an append decodes into runs that stand for the same entries and the same bytes', { tags: ['slow'] }, () => {
   let gathered = 0
   fc.assert(
     fc.property(logs, (entries) => {
@@ -72,7 +72,7 @@ it('a forward keeps the id and the flag of each proposal', () => {
   )
 })
 
-it('a damaged frame is refused exactly if the first release refuses it', () => {
+it('a damaged frame is refused exactly if the first release refuses it', { tags: ['slow'] }, () => {
   const read = (decode: typeof decodeMessage, bytes: Uint8Array): unknown => {
     try {
       return bare((decode(bytes) as AppendRequest).entries.flatMap(entriesOf))

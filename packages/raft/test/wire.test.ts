@@ -59,7 +59,7 @@ describe('the largest that a member may propose', () => {
     expect(() => decodeMessage(frame)).toThrow(expect.objectContaining({ code: 'ERR_PROTOCOL' }))
   })
 
-  it('has a limited number of commands', () => {
+  it('has a limited number of commands', { tags: ['slow'] }, () => {
     const batch = (count: number): EntryData => {
       const payloads = new Array<Uint8Array>(count).fill(new Uint8Array())
       return { kind: 'commands', session, number: 1, lowWater: 1, payloads }
@@ -69,7 +69,7 @@ describe('the largest that a member may propose', () => {
   })
 })
 
-it('an append of configurations is cut by what they take on the wire', () => {
+it('an append of configurations is cut by what they take on the wire', { tags: ['slow'] }, () => {
   const voters = Array.from({ length: 255 }, () => ({
     peerId: peerIdOf(generateSecretKey()),
     incarnation: '0123456789abcdef',
@@ -229,7 +229,7 @@ describe('a frame of a megabyte', () => {
     ['of zeros', bytesOf(MIB, 0)],
     ['of ones', bytesOf(MIB, 1)],
     ['of 255', bytesOf(MIB, 255)],
-  ])('%s is refused, whatever its kind', (_, body) => {
+  ])('%s is refused, whatever its kind', { tags: ['slow'] }, (_, body) => {
     for (let kind = 0; kind <= 12; kind++) {
       const frame = new Uint8Array(body.length + 1)
       frame.set(body, 1)

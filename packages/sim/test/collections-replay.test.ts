@@ -6,7 +6,7 @@ import { runCollectionsSeed } from '../src/collections/run-seed.ts'
 import type { CollectionInvariant } from '../src/collections/world/collections-sim.ts'
 import { failureReport } from '../src/report.ts'
 
-it('plays the same run twice for one seed', { timeout: 60_000 * TIME_FACTOR }, async () => {
+it('plays the same run twice for one seed', { tags: ['slow'], timeout: 60_000 * TIME_FACTOR }, async () => {
   for (const seed of ['1', '2', '3', 'words work too']) {
     const { hash, events, counts } = await runCollectionsSeed(seed)
     expect(await runCollectionsSeed(seed)).toMatchObject({ hash, events, counts })

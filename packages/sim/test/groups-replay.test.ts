@@ -6,15 +6,19 @@ import { runGroupsSeed } from '../src/groups/run-seed.ts'
 import type { RegisterInvariant } from '../src/groups/world/groups-sim.ts'
 import { failureReport } from '../src/report.ts'
 
-it('plays the same run twice for one seed, and different runs for different seeds', { timeout: 60_000 * TIME_FACTOR }, async () => {
-  const hashes = new Set<string>()
-  for (const seed of ['1', 'words work too']) {
-    const { hash, events, counts } = await runGroupsSeed(seed)
-    expect(await runGroupsSeed(seed)).toMatchObject({ hash, events, counts })
-    hashes.add(hash)
-  }
-  expect(hashes.size).toBe(2)
-})
+it(
+  'plays the same run twice for one seed, and different runs for different seeds',
+  { tags: ['slow'], timeout: 60_000 * TIME_FACTOR },
+  async () => {
+    const hashes = new Set<string>()
+    for (const seed of ['1', 'words work too']) {
+      const { hash, events, counts } = await runGroupsSeed(seed)
+      expect(await runGroupsSeed(seed)).toMatchObject({ hash, events, counts })
+      hashes.add(hash)
+    }
+    expect(hashes.size).toBe(2)
+  },
+)
 
 it('draws plans that cover every fault and option', () => {
   const plans = Array.from({ length: 200 }, (_, seed) => drawGroupsPlan(String(seed)))

@@ -23,6 +23,7 @@ describe.each(Array.from({ length: sized(1, 10) }, (_, i) => i + 1))('under load
   // The leader is 0.
   it.each(['012', '0 1 2', '1 2 0', '1 0 2', '12 0', '01 2'])(
     'members that stop in the order %s save all they have applied',
+    { tags: ['slow'] },
     async (order) => {
       const cluster = await startCluster(countingMachine, { seed, storage, latency: { min: 2, max: 20 } })
       const leader = await cluster.settled()

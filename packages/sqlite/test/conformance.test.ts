@@ -15,7 +15,7 @@ const create = () =>
 const builder = () => ({ create, command: (prng) => prng.uint32() % 4, query: () => null })
 stateMachineSuite('SQLite', builder, { describe, it }, sized({ histories: 1, commands: 12 }, {}))
 
-it('runs in simGroup through a power cut and a wipe', async () => {
+it('runs in simGroup through a power cut and a wipe', { tags: ['slow'] }, async () => {
   await using cluster = await simGroup({ machine: create, seed: 1 })
   const [member] = cluster.members
   for (const wiped of [false, true]) {

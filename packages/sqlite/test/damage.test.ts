@@ -41,7 +41,7 @@ async function expectRepair(cluster, count = 1) {
   expect(cluster.logged.join()).not.toContain('rejoins')
 }
 
-it('a member whose query meets damage is not ready until it has fetched the state', async () => {
+it('a member whose query meets damage is not ready until it has fetched the state', { tags: ['slow'] }, async () => {
   const cluster = await damaged()
   const [member] = cluster.members
   await expect(member.group.query(SUM, { consistency: 'weak' })).rejects.toMatchObject({ code: 'ERR_STORAGE' })
@@ -49,19 +49,23 @@ it('a member whose query meets damage is not ready until it has fetched the stat
   await expectRepair(cluster)
 })
 
-it.each([1, 2])('%d members whose command meets damage keep their votes, and the command gets its reply', async (count) => {
-  const cluster = await damaged({ count })
-  await cluster.run(cluster.members[0].group.transferLeadership(cluster.members[0].id))
-  await cluster.write(cluster.members[0], "UPDATE t SET v = v || 'y'")
-  await expectRepair(cluster, count)
-  expect(await cluster.read(cluster.members[0], SUM)).toEqual([300_301])
-})
+it.each([1, 2])(
+  '%d members whose command meets damage keep their votes, and the command gets its reply',
+  { tags: ['slow'] },
+  async (count) => {
+    const cluster = await damaged({ count })
+    await cluster.run(cluster.members[0].group.transferLeadership(cluster.members[0].id))
+    await cluster.write(cluster.members[0], "UPDATE t SET v = v || 'y'")
+    await expectRepair(cluster, count)
+    expect(await cluster.read(cluster.members[0], SUM)).toEqual([300_301])
+  },
+)
 
-it('a member repairs a file that it cannot even open', async () => {
+it('a member repairs a file that it cannot even open', { tags: ['slow'] }, async () => {
   await expectRepair(await damaged({ text: 'SQLite format 3' }))
 })
 
-it('a member that cannot open its file answers no query, and keeps that file while it is alone', async () => {
+it('a member that cannot open its file answers no query, and keeps that file while it is alone', { tags: ['slow'] }, async () => {
   const cluster = await damaged({ count: 0 })
   const [member] = cluster.members
   for (const each of cluster.members) cluster.crash(each)
@@ -97,7 +101,7 @@ it('a damaged backup is not streamed to its end', async () => {
   await expectRepair(cluster)
 })
 
-it('a new member refuses a damaged file, and its sender checks its own', async () => {
+it('a new member refuses a damaged file, and its sender checks its own', { tags: ['slow'] }, async () => {
   const cluster = await damaged({ count: 2 })
   await cluster.run(cluster.members[2].group.transferLeadership(cluster.members[2].id))
   const late = await cluster.add()
@@ -106,7 +110,7 @@ it('a new member refuses a damaged file, and its sender checks its own', async (
   expect(cluster.logged.join()).toContain('has sent is damaged')
 })
 
-it('a large file is checked while the event loop runs, also for a restore', async () => {
+it('a large file is checked while the event loop runs, also for a restore', { tags: ['slow'] }, async () => {
   const machine = opened('CREATE TABLE t (v)')
   machine.run(manyRows(10_000))
   machine.save()
@@ -141,7 +145,7 @@ function withStaleIndex(fault) {
   return path
 }
 
-it.each(['differs', 'has no row'])('an index entry that %s fails only its calls, until REINDEX', async (fault) => {
+it.each(['differs', 'has no row'])('an index entry that %s fails only its calls, until REINDEX', { tags: ['slow'] }, async (fault) => {
   const cluster = await startCluster(() => sqlMachine(''), { restore: { from: withStaleIndex(fault) } })
   const [member, other] = cluster.members
   const REMOVE = 'DELETE FROM users WHERE id = 7'

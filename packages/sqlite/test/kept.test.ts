@@ -15,7 +15,7 @@ it.each([
   ['by the machine', {}],
   ['as a copy, on a file system without links', { keepCheckpoint: () => false }],
   ['as a copy, for a machine without that method', { keepCheckpoint: undefined }],
-])('the state that a merge replaces is set aside %s, with its last command', async (_, more) => {
+])('the state that a merge replaces is set aside %s, with its last command', { tags: ['slow'] }, async (_, more) => {
   const cluster = await startCluster(machineWith(more), { members: 1, resubmit: true })
   const [winner] = cluster.members
   for (let i = 0; i < 50; i++) await cluster.write(winner, "INSERT INTO t VALUES ('kept')")
@@ -39,25 +39,29 @@ it.each([
   await cluster.until(() => loser.groups.describe()[0].setAside === undefined, 'the report to change')
 })
 
-it('a killed member that returns alone after a recovery sets aside the commands since its last checkpoint too', async () => {
-  const cluster = await startCluster(undefined, { resubmit: true })
-  const [survivor, old, lost] = cluster.members
-  await cluster.write(old, "INSERT INTO t VALUES ('early')")
-  await cluster.pass('15s')
-  cluster.crash(survivor)
-  await cluster.write(old, "INSERT INTO t VALUES ('late')")
-  cluster.crash(old)
-  cluster.crash(lost)
-  await cluster.restart(survivor)
-  await cluster.add()
-  await cluster.run(survivor.group.recover())
-  await cluster.write(survivor, "INSERT INTO t VALUES ('recovered')")
-  await cluster.restart(old)
-  await cluster.until(() => eventOf(old, 'superseded') !== undefined, 'the merge')
-  expect(valuesIn(eventOf(old, 'superseded').path)).toEqual(['early', 'late'])
-})
+it(
+  'a killed member that returns alone after a recovery sets aside the commands since its last checkpoint too',
+  { tags: ['slow'] },
+  async () => {
+    const cluster = await startCluster(undefined, { resubmit: true })
+    const [survivor, old, lost] = cluster.members
+    await cluster.write(old, "INSERT INTO t VALUES ('early')")
+    await cluster.pass('15s')
+    cluster.crash(survivor)
+    await cluster.write(old, "INSERT INTO t VALUES ('late')")
+    cluster.crash(old)
+    cluster.crash(lost)
+    await cluster.restart(survivor)
+    await cluster.add()
+    await cluster.run(survivor.group.recover())
+    await cluster.write(survivor, "INSERT INTO t VALUES ('recovered')")
+    await cluster.restart(old)
+    await cluster.until(() => eventOf(old, 'superseded') !== undefined, 'the merge')
+    expect(valuesIn(eventOf(old, 'superseded').path)).toEqual(['early', 'late'])
+  },
+)
 
-it('of repeated divergences the first is kept, and no weak query sees empty tables meanwhile', async () => {
+it('of repeated divergences the first is kept, and no weak query sees empty tables meanwhile', { tags: ['slow'] }, async () => {
   const cluster = await startCluster(undefined, { latency: 20 })
   const [odd, other] = cluster.members
   for (const value of ['first', 'second']) {
@@ -114,7 +118,7 @@ it('of two imported files, neither counts as containing the other', async () => 
   expect(await cluster.read(first, 'SELECT v FROM t')).toEqual(['first'])
 })
 
-it('a member that differs beside another version of SQLite names the versions, and does not blame apply', async () => {
+it('a member that differs beside another version of SQLite names the versions, and does not blame apply', { tags: ['slow'] }, async () => {
   const cluster = await startCluster()
   const [odd, other] = cluster.members
   await cluster.restart(odd, { machine: machineWith({ engine: 'SQLite 9.9.9' }) })

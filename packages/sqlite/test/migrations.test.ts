@@ -28,23 +28,27 @@ async function expectRows(cluster, rows) {
   expect(cluster.logged.join()).not.toContain('rejoins')
 }
 
-it('a migration that throws rejects upgrade() on each member, undoes those before it, and works once the rows fit', async () => {
-  const cluster = await withRelease(BROKEN)
-  for (const { group } of cluster.members) {
-    const message = expect.stringContaining('migration 2 of the machine "test" failed: UNIQUE')
-    await expect(cluster.run(group.upgrade())).rejects.toMatchObject({ code: 'ERR_HANDLER_FAILED', message, cause: { errcode: 2067 } })
-    await expectRows(cluster, [1, 1])
-  }
-  expect(cluster.logged.filter((line) => line.includes('has failed'))).toHaveLength(9)
-  await cluster.write(cluster.members[0], 'UPDATE t SET v = rowid')
-  await cluster.run(cluster.members[0].group.upgrade())
-  await expectRows(cluster, [1, null, 2, null])
-})
+it(
+  'a migration that throws rejects upgrade() on each member, undoes those before it, and works once the rows fit',
+  { tags: ['slow'] },
+  async () => {
+    const cluster = await withRelease(BROKEN)
+    for (const { group } of cluster.members) {
+      const message = expect.stringContaining('migration 2 of the machine "test" failed: UNIQUE')
+      await expect(cluster.run(group.upgrade())).rejects.toMatchObject({ code: 'ERR_HANDLER_FAILED', message, cause: { errcode: 2067 } })
+      await expectRows(cluster, [1, 1])
+    }
+    expect(cluster.logged.filter((line) => line.includes('has failed'))).toHaveLength(9)
+    await cluster.write(cluster.members[0], 'UPDATE t SET v = rowid')
+    await cluster.run(cluster.members[0].group.upgrade())
+    await expectRows(cluster, [1, null, 2, null])
+  },
+)
 
 it.each([
   ['a rollback', []],
   ['a corrected release', CORRECTED],
-])('%s replays the failed entry to the same result', async (_, migrations) => {
+])('%s replays the failed entry to the same result', { tags: ['slow'] }, async (_, migrations) => {
   const cluster = await withRelease(BROKEN)
   await expect(cluster.run(cluster.members[0].group.upgrade())).rejects.toThrow('UNIQUE')
   await cluster.write(cluster.members[0], 'INSERT INTO t VALUES (1)')
@@ -54,7 +58,7 @@ it.each([
   await expectRows(cluster, migrations.length === 0 ? [1, 1, 1] : [1, null, 2, null, 3, null])
 })
 
-it("a member on which the migration works follows the leader's failure", async () => {
+it("a member on which the migration works follows the leader's failure", { tags: ['slow'] }, async () => {
   const cluster = await withRelease(BROKEN, { latency: 0.1 })
   const leader = await cluster.leader()
   const follower = cluster.members.find((each) => each !== leader)
@@ -73,38 +77,46 @@ it("a member on which the migration works follows the leader's failure", async (
   await expectRows(cluster, [1, 1])
 })
 
-it.each([1, 2])('a correction that has reached the leader and %d of 3 members fails the upgrade, and stops nobody', async (count) => {
-  const cluster = await withRelease(BROKEN)
-  await release(cluster, CORRECTED, cluster.members.slice(0, count))
-  await cluster.settled()
-  const [{ group, id }] = cluster.members
-  await cluster.run(group.transferLeadership(id))
-  await expect(cluster.run(group.upgrade())).rejects.toThrow(/not on the member .* finish the rollout.*UNIQUE/)
-  await expectRows(cluster, [1, 1])
-  await release(cluster, CORRECTED, cluster.members.slice(count))
-  await cluster.run(group.upgrade())
-  await expectRows(cluster, [1, null, 2, null])
-})
+it.each([1, 2])(
+  'a correction that has reached the leader and %d of 3 members fails the upgrade, and stops nobody',
+  { tags: ['slow'] },
+  async (count) => {
+    const cluster = await withRelease(BROKEN)
+    await release(cluster, CORRECTED, cluster.members.slice(0, count))
+    await cluster.settled()
+    const [{ group, id }] = cluster.members
+    await cluster.run(group.transferLeadership(id))
+    await expect(cluster.run(group.upgrade())).rejects.toThrow(/not on the member .* finish the rollout.*UNIQUE/)
+    await expectRows(cluster, [1, 1])
+    await release(cluster, CORRECTED, cluster.members.slice(count))
+    await cluster.run(group.upgrade())
+    await expectRows(cluster, [1, null, 2, null])
+  },
+)
 
-it.each([true, false])('a migration that outlasts elections runs at most once on each member; it fails: %s', async (fails) => {
-  const cluster = await withRelease([])
-  const runs = []
-  for (const member of cluster.members) {
-    const slow = () => {
-      runs.push(member.name)
-      cluster.pause(member)
-      cluster.world.clock.after(2_000 * runs.length, () => cluster.resume(member))
-      if (fails) throw new Error('too late')
+it.each([true, false])(
+  'a migration that outlasts elections runs at most once on each member; it fails: %s',
+  { tags: ['slow'] },
+  async (fails) => {
+    const cluster = await withRelease([])
+    const runs = []
+    for (const member of cluster.members) {
+      const slow = () => {
+        runs.push(member.name)
+        cluster.pause(member)
+        cluster.world.clock.after(2_000 * runs.length, () => cluster.resume(member))
+        if (fails) throw new Error('too late')
+      }
+      await cluster.restart(member, { machine: () => sqliteMachine({ name: 'test', migrations: [slow], apply() {}, query() {} }) })
     }
-    await cluster.restart(member, { machine: () => sqliteMachine({ name: 'test', migrations: [slow], apply() {}, query() {} }) })
-  }
-  const [{ status }] = await cluster.run(Promise.allSettled([cluster.members[0].group.upgrade()]))
-  await cluster.pass('30s')
-  expect(status).toBe(fails ? 'rejected' : 'fulfilled')
-  expect(runs).toEqual([...new Set(runs)])
-})
+    const [{ status }] = await cluster.run(Promise.allSettled([cluster.members[0].group.upgrade()]))
+    await cluster.pass('30s')
+    expect(status).toBe(fails ? 'rejected' : 'fulfilled')
+    expect(runs).toEqual([...new Set(runs)])
+  },
+)
 
-it('restore says how many migrations a plain file has had', async () => {
+it('restore says how many migrations a plain file has had', { tags: ['slow'] }, async () => {
   const from = join(temporary(), 'plain.db')
   using plain = new DatabaseSync(from)
   plain.exec(`${SETUP}; ${CORRECTED[0]}`)
@@ -119,7 +131,7 @@ it('restore says how many migrations a plain file has had', async () => {
   await expect(cluster.add({ restore: { from: to, rulesVersion: 1 } })).rejects.toThrow('is a backup with rulesVersion 2')
 })
 
-it('a new group runs a setup and migrations that need the time, and a restored one keeps deferred keys', async () => {
+it('a new group runs a setup and migrations that need the time, and a restored one keeps deferred keys', { tags: ['slow'] }, async () => {
   const setup =
     'BEGIN; CREATE TABLE t (v PRIMARY KEY, up REFERENCES t DEFERRABLE INITIALLY DEFERRED); INSERT INTO t (v) VALUES (random() >> 16); COMMIT'
   const machine = () => sqlMachine(setup, ['INSERT INTO t (v) VALUES (random() >> 16)'])

@@ -46,7 +46,7 @@ async function start(seed) {
 }
 
 describe.each(Array.from({ length: sized(1, 4) }, (_, i) => i + 1))('a release that changes apply under load, with seed %d', (seed) => {
-  it('stops at its first member, and can be rolled back', async () => {
+  it('stops at its first member, and can be rolled back', { tags: ['slow'] }, async () => {
     const { replace, failures, expectWhole } = await start(seed)
     await replace(2, 'new', 10_000)
     expect(failures()).toEqual([undefined, undefined, expect.stringContaining('changed apply()')])
@@ -58,7 +58,7 @@ describe.each(Array.from({ length: sized(1, 4) }, (_, i) => i + 1))('a release t
     [600, '102', 6_000],
     [2_000, '120', 2_000],
     [8_000, '210', 6_000],
-  ])('has replaced two members within %d ms each, and is rolled back in the order %s', async (ms, order, backMs) => {
+  ])('has replaced two members within %d ms each, and is rolled back in the order %s', { tags: ['slow'] }, async (ms, order, backMs) => {
     const { replace, load, expectWhole } = await start(seed)
     for (const i of [2, 1]) await replace(i, 'new', ms)
     await load(backMs)
@@ -67,7 +67,7 @@ describe.each(Array.from({ length: sized(1, 4) }, (_, i) => i + 1))('a release t
   })
 })
 
-it('a third state, which both releases have written, does not end the group', async () => {
+it('a third state, which both releases have written, does not end the group', { tags: ['slow'] }, async () => {
   const { cluster, replace, load, expectWhole } = await start(1)
   await cluster.pass('3s')
   cluster.crash(cluster.members[2])
@@ -79,7 +79,7 @@ it('a third state, which both releases have written, does not end the group', as
   await expectWhole()
 })
 
-it('two voters that differ wait for a third', async () => {
+it('two voters that differ wait for a third', { tags: ['slow'] }, async () => {
   const { cluster, replace, expectWhole } = await start(1)
   await cluster.restart(cluster.members[2], { wiped: true, preference: 'observer' })
   await cluster.until(() => cluster.members[0].groups.describe()[0].voters.total === 2, 'the removal')
@@ -90,7 +90,7 @@ it('two voters that differ wait for a third', async () => {
   await expectWhole()
 })
 
-it('a member fetches again if it differs more than ten minutes after its fetch', async () => {
+it('a member fetches again if it differs more than ten minutes after its fetch', { tags: ['slow'] }, async () => {
   const { cluster, replace, load, failures } = await start(1)
   await replace(2, 'new', 600)
   await cluster.pass('11m')
@@ -100,7 +100,7 @@ it('a member fetches again if it differs more than ten minutes after its fetch',
   expect(failures()).toEqual([undefined, undefined, undefined])
 })
 
-it('members warn once of each member with another version of SQLite', async () => {
+it('members warn once of each member with another version of SQLite', { tags: ['slow'] }, async () => {
   const { cluster, load } = await start(1)
   await cluster.restart(cluster.members[2], { machine: () => Object.assign(release('old')(), { engine: 'SQLite 3.0.0' }) })
   await load(5_000)

@@ -87,7 +87,7 @@ function dump(db) {
   ]
 }
 
-it('commands give the results and rows of plain SQLite, whenever their member restarts', () => {
+it('commands give the results and rows of plain SQLite, whenever their member restarts', { tags: ['slow'] }, () => {
   const check = (commands) => {
     const path = join(temporary(), 'plain.db')
     new DatabaseSync(path).close()

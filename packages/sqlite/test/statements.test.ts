@@ -49,7 +49,7 @@ describe('a failed command is undone, and no other', () => {
     [(db) => db.prepare('SELECT 1; SELECT 2').run(), /exactly one statement/],
     [async (db) => db.exec(await Promise.resolve('DELETE FROM t')), /must be synchronous/],
     [() => JSON.parse('{'), /JSON/],
-  ])('%s', (work, message) => {
+  ])('%s', { tags: ['slow'] }, (work, message) => {
     const machine = opened(SCHEMA)
     machine.run('INSERT INTO t VALUES (1)')
     const before = machine.digest()

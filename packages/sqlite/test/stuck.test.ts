@@ -97,7 +97,7 @@ async function getAllStuck({ start, members, pass, named, killAll }) {
   return named()
 }
 
-it('members name a stuck entry, wait for each other, and reject all of it for good', async () => {
+it('members name a stuck entry, wait for each other, and reject all of it for good', { tags: ['slow'] }, async () => {
   const rig = fleet()
   await rig.run(async () => {
     const entry = await getAllStuck(rig)
@@ -111,7 +111,7 @@ it('members name a stuck entry, wait for each other, and reject all of it for go
   })
 })
 
-it('an empty replacement stands in for a lost voter', async () => {
+it('an empty replacement stands in for a lost voter', { tags: ['slow'] }, async () => {
   const rig = fleet()
   await rig.run(async () => {
     await rig.start('abd', { entry: await getAllStuck(rig) }, 120_000)
@@ -119,7 +119,7 @@ it('an empty replacement stands in for a lost voter', async () => {
   })
 })
 
-it('members fetch the checkpoint that has applied the entry, also if its member starts last', async () => {
+it('members fetch the checkpoint that has applied the entry, also if its member starts last', { tags: ['slow'] }, async () => {
   const rig = fleet()
   await rig.run(async () => {
     await rig.start('a', {}, 0)
@@ -137,7 +137,7 @@ it('members fetch the checkpoint that has applied the entry, also if its member 
   })
 })
 
-it('a stuck migration is named at the first start, and can be rejected', async () => {
+it('a stuck migration is named at the first start, and can be rejected', { tags: ['slow'] }, async () => {
   const rig = fleet()
   await rig.run(async () => {
     await rig.start('abc')

@@ -88,7 +88,7 @@ it.each([
   expect(machine.apply(command, OLD)).not.toBeInstanceOf(Error)
 })
 
-it('a reply may have 20 MB, and endless rows are refused while they are read', () => {
+it('a reply may have 20 MB, and endless rows are refused while they are read', { tags: ['slow'] }, () => {
   const machine = opened()
   const endless = 'WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT zeroblob(1e6) FROM n'
   expect(machine.run((db) => db.prepare(`${endless} LIMIT 20`).all())).toHaveLength(20)
@@ -119,7 +119,7 @@ it('temporary files go beside the database, unless the application has chosen a 
   own.exec("PRAGMA temp_store_directory = ''")
 })
 
-it('checkpoints give the space of deleted rows back', () => {
+it('checkpoints give the space of deleted rows back', { tags: ['slow'] }, () => {
   const machine = opened('CREATE TABLE t (v)')
   for (const sql of [manyRows(2_000), 'DELETE FROM t']) {
     machine.run(sql)
@@ -172,7 +172,7 @@ describe('time and random values', () => {
     expect(machine.query(`${rows} SELECT count(DISTINCT julianday(iif(i, 'now', 0))) FROM n`)).toEqual([1])
   })
 
-  it("give SQLite's results for times in ISO form", () => {
+  it("give SQLite's results for times in ISO form", { tags: ['slow'] }, () => {
     const machine = opened()
     using plain = new DatabaseSync(':memory:')
     const times = fc.stringMatching(
@@ -216,7 +216,7 @@ it.each([
   expect(opened().apply(work, TIME).code).toBe('ERR_UNSUPPORTED')
 })
 
-it('the digest of a large statement equals that of many small ones', () => {
+it('the digest of a large statement equals that of many small ones', { tags: ['slow'] }, () => {
   const [whole, parts] = [1, 20].map((count) => {
     const machine = opened('CREATE TABLE t (v, a, b, c, d, e, f)')
     const rows = `WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${20 / count})`

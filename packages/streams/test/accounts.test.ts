@@ -8,6 +8,7 @@ const Numbers = defineStream<number>('numbers')
 describe.each(['wait', 'drop', 'disconnect'] as const)('under %s', (lagging: Lagging) => {
   test.for(range(1, 21))(
     'sends, attempts and aborts in any mixture: what was taken comes in order, and all counts agree (seed %i)',
+    { tags: ['slow'] },
     (seed) =>
       scenario(async ({ world, a, b, c }) => {
         const { prng } = world.sim

@@ -67,16 +67,17 @@ describe('a burst of awaited sends', () => {
 describe('more streams than a node admits at a time', () => {
   const definitions = range(0, 150).map((n) => defineStream<number>(`stream ${n}`))
 
-  test('are subscribed to without a refusal, also within one node', () =>
+  test('are subscribed to without a refusal, also within one node', { tags: ['slow'] }, () =>
     scenario(async ({ world, a, b }) => {
       const producers = definitions.map((definition) => a.streams.produce(definition))
       await world.pass('1s')
       for (const { streams } of [a, b]) for (const definition of definitions) streams.consume(definition, { includeLocal: true })
       await Promise.all(producers.map(({ when }) => when.subscribed({ minimumOf: 2 })))
       expect(a.endpoint.metrics.text()).not.toMatch(/^mosaik_streams_connections_rejected\S* [1-9]/m)
-    }))
+    }),
+  )
 
-  test('return together after an outage', () =>
+  test('return together after an outage', { tags: ['slow'] }, () =>
     scenario(async ({ world, a, b }) => {
       const producers = definitions.map((definition) => a.streams.produce(definition))
       for (const definition of definitions) b.streams.consume(definition)
@@ -88,7 +89,8 @@ describe('more streams than a node admits at a time', () => {
       await b.endpoint.connect(a.endpoint.id)
       await world.pass('2s')
       expect(producers.filter(({ isOnline }) => !isOnline)).toHaveLength(0)
-    }))
+    }),
+  )
 })
 
 test('a refusal after an outage is not waited out with the delays of the outage', () =>

@@ -52,7 +52,7 @@ describe('criteria', () => {
     expect(matches(where, datum)).toBe(expected)
   })
 
-  test('agree with a plain reading of the rules', () => {
+  test('agree with a plain reading of the rules', { tags: ['slow'] }, () => {
     const value = fc.oneof(fc.integer({ min: -3, max: 3 }), fc.constantFrom('a', 'b', 'c'), fc.boolean(), fc.constant(null))
     const bound = fc.oneof(fc.integer({ min: -3, max: 3 }), fc.constantFrom('a', 'b', 'c'))
     const rule = fc.oneof(

@@ -54,7 +54,7 @@ async function counted(world: TestWorld): Promise<Node & { readonly timers: () =
   return { endpoint, discovery, streams: createStreams(discovery), timers: () => open.size, gauges }
 }
 
-test('closed producers and consumers leave no timers, listeners or gauges behind', () =>
+test('closed producers and consumers leave no timers, listeners or gauges behind', { tags: ['slow'] }, () =>
   scenario(async ({ world }) => {
     const a = await counted(world)
     const b = await counted(world)
@@ -105,4 +105,5 @@ test('closed producers and consumers leave no timers, listeners or gauges behind
     await Promise.all([a.streams.close(), b.streams.close()])
     await world.pass('30s')
     expect([a.timers(), b.timers()]).toEqual([0, 0])
-  }))
+  }),
+)

@@ -16,7 +16,7 @@ function listener(): { readonly logger: Logger; readonly warnings: string[] } {
   return { logger, warnings }
 }
 
-test('sends that nobody awaits are refused beyond a limit, and the others arrive', () =>
+test('sends that nobody awaits are refused beyond a limit, and the others arrive', { tags: ['slow'] }, () =>
   scenario(async ({ a, b }) => {
     const producer = a.streams.produce(Numbers)
     const refused: unknown[] = []
@@ -31,9 +31,10 @@ test('sends that nobody awaits are refused beyond a limit, and the others arrive
     expect(await take(consumer, MAX_WAITING)).toEqual(range(0, MAX_WAITING))
     await producer.send(1)
     expect(await consumer.receive()).toBe(1)
-  }))
+  }),
+)
 
-test('so are those that hold too many bytes; one alone may always wait', () =>
+test('so are those that hold too many bytes; one alone may always wait', { tags: ['slow'] }, () =>
   scenario(async ({ a }) => {
     const producer = a.streams.produce(defineStream('bytes', Bytes))
     const datum = new Uint8Array(16 * 1024 * 1024)
@@ -45,7 +46,8 @@ test('so are those that hold too many bytes; one alone may always wait', () =>
     const again = producer.send(datum)
     await producer.close()
     await expect(again).rejects.toMatchObject({ code: 'ERR_CLOSED' })
-  }))
+  }),
+)
 
 test('disconnect: a consumer that was cut off is told how many items it has missed', () =>
   scenario(async ({ world, a, b }) => {

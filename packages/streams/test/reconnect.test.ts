@@ -139,7 +139,7 @@ describe('a consumer comes back', () => {
 })
 
 describe('nothing is delivered twice', () => {
-  test.for(range(1, 9))('while a tag that the consumer requires is toggled fast (seed %i)', (seed) =>
+  test.for(range(1, 9))('while a tag that the consumer requires is toggled fast (seed %i)', { tags: ['slow'] }, (seed) =>
     scenario(async ({ world, a, b }) => {
       const producer = a.streams.produce(Numbers, { lagging: 'wait' })
       const consumer = b.streams.consume(Numbers, { require: (peer) => peer.hasTag('on') })

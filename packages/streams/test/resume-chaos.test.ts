@@ -92,5 +92,5 @@ async function storm(seed: number): Promise<void> {
 }
 
 describe('every accepted item arrives once and in order, whatever happens to connections', () => {
-  test.for(range(1, sized(11, 21)))('seed %i', (seed) => storm(seed))
+  test.for(range(1, sized(11, 21)))('seed %i', { tags: ['slow'] }, (seed) => storm(seed))
 })

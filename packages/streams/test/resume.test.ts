@@ -40,7 +40,7 @@ describe('a consumer of a producer that waits', () => {
       ])
     }))
 
-  test('is connected within 3 s after the path is restored, and gets the data sent meanwhile', () =>
+  test('is connected within 3 s after the path is restored, and gets the data sent meanwhile', { tags: ['slow'] }, () =>
     scenario(async (scene) => {
       const { world, a, b } = scene
       const producer = a.streams.produce(Numbers, { bufferSize: 8 })
@@ -68,7 +68,8 @@ describe('a consumer of a producer that waits', () => {
       const sending = producer.send(65_536)
       expect(await take(consumer, 65_537)).toEqual(range(0, 65_537))
       await sending
-    }))
+    }),
+  )
 
   test('that stays away for longer than 30 s is given up with 103 at both ends, and begins anew when it is back', () =>
     scenario(async (scene) => {

@@ -119,7 +119,7 @@ describe('what is sent', () => {
       expect(producer.stats.datums).toBe(1)
     }))
 
-  test('16 MiB pass, one byte more is too large', () =>
+  test('16 MiB pass, one byte more is too large', { tags: ['slow'] }, () =>
     scenario(async ({ a, b }) => {
       const Blobs = defineStream('blobs', Bytes)
       const producer = a.streams.produce(Blobs)
@@ -132,7 +132,8 @@ describe('what is sent', () => {
       const largest = large.subarray(1).fill(3)
       for (let i = 0; i < 4; i++) await producer.send(largest)
       for (let i = 0; i < 4; i++) expect((await consumer.receive()).length).toBe(largest.length)
-    }))
+    }),
+  )
 
   test('an item of no bytes is an item', () =>
     scenario(async ({ a, b }) => {

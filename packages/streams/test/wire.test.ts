@@ -36,7 +36,7 @@ describe('messages', () => {
         expect(decodeStart(encodeStart(lagging, from))).toEqual({ lagging, from })
   })
 
-  test('made of anything else throw ERR_PROTOCOL and nothing but that', () => {
+  test('made of anything else throw ERR_PROTOCOL and nothing but that', { tags: ['slow'] }, () => {
     const good = encodeSubscribe({
       proof: uniqueId('p'),
       stream: uniqueId('s'),

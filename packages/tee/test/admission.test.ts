@@ -53,7 +53,7 @@ function listener(lines: string[]): Logger {
   }
 }
 
-it('a stream is for guests of one image; renewal interrupts nobody, a revocation does', () =>
+it('a stream is for guests of one image; renewal interrupts nobody, a revocation does', { tags: ['slow'] }, () =>
   play(1, async ({ world, host, node, show, validator }) => {
     const lines: string[] = []
     const [owner, guest, stranger, other, late] = [await node(listener(lines)), await node(), await node(), await node(), await node()]
@@ -80,7 +80,8 @@ it('a stream is for guests of one image; renewal interrupts nobody, a revocation
     expect(await channel?.closed).toMatchObject({ name: 'NotAllowed' })
     expect(lines.join('\n')).toContain('(revoked)')
     await expired.close()
-  }))
+  }),
+)
 
 it('access ends when a ticket is not renewed', () =>
   play(2, async ({ node, show, validator }) => {
@@ -98,7 +99,7 @@ it('access ends when a ticket is not renewed', () =>
     expect(lines.join('\n')).toContain('(expired)')
   }))
 
-it('a group and a map admit only guests with equal measurements', () =>
+it('a group and a map admit only guests with equal measurements', { tags: ['slow'] }, () =>
   play(3, async ({ world, host, node, show, validator }) => {
     const [one, two, other] = [await node(), await node(), await node()]
     await using _one = await show(one)
@@ -119,4 +120,5 @@ it('a group and a map admit only guests with equal measurements', () =>
     await world.run('5m')
     expect([refused.isOnline, refused.size]).toEqual([false, 0])
     expect([here.members.value.length, outside.members.value.length]).toEqual([2, 1])
-  }))
+  }),
+)

@@ -19,34 +19,38 @@ async function throughFile(backup: Backup): Promise<Backup> {
   return decodeBackup(file, 'the file')
 }
 
-it('restores jobs, schedules, positions and cursors into a program that has just started, and leaves locks out', async () => {
-  const [backup, jobs] = await inWorld(async ({ node, save }) => {
-    const ann = await node()
-    const mails = await mailsOn(ann)
-    await mails.add('x'.repeat(2 ** 20), { id: 'large', delay: '1h' })
-    await mails.schedule('digest', { every: '1d' }, 'to all')
-    await Promise.all([ordersOn(ann), ann.collections.writer(Locks).acquire('front')])
-    return [await save(), [...mails.jobs()]] as const
-  })
-  expect([backup.collections.map(({ name }) => name), backup.missing]).toEqual([['mails', 'orders'], []])
-  const file = await throughFile(backup)
-  await inWorld(async ({ node, restore }) => {
-    const { collections } = await node()
-    const [mails, orders] = [collections.writer(Mails), collections.writer(Orders)]
-    await Promise.all([mails.schedule('cleanup', { every: '1d' }, ''), orders.when.online()])
-    await restore(file, { replace: false })
-    expect([...mails.jobs()]).toEqual(jobs)
-    expect([...mails.schedules.keys()].toSorted()).toEqual(['cleanup', 'digest'])
-    expect([orders.start, orders.snapshot(), [...orders.cursors]]).toEqual([1, ['b', 'c', 'd'], [['billing', 2]]])
+it(
+  'restores jobs, schedules, positions and cursors into a program that has just started, and leaves locks out',
+  { tags: ['slow'] },
+  async () => {
+    const [backup, jobs] = await inWorld(async ({ node, save }) => {
+      const ann = await node()
+      const mails = await mailsOn(ann)
+      await mails.add('x'.repeat(2 ** 20), { id: 'large', delay: '1h' })
+      await mails.schedule('digest', { every: '1d' }, 'to all')
+      await Promise.all([ordersOn(ann), ann.collections.writer(Locks).acquire('front')])
+      return [await save(), [...mails.jobs()]] as const
+    })
+    expect([backup.collections.map(({ name }) => name), backup.missing]).toEqual([['mails', 'orders'], []])
+    const file = await throughFile(backup)
+    await inWorld(async ({ node, restore }) => {
+      const { collections } = await node()
+      const [mails, orders] = [collections.writer(Mails), collections.writer(Orders)]
+      await Promise.all([mails.schedule('cleanup', { every: '1d' }, ''), orders.when.online()])
+      await restore(file, { replace: false })
+      expect([...mails.jobs()]).toEqual(jobs)
+      expect([...mails.schedules.keys()].toSorted()).toEqual(['cleanup', 'digest'])
+      expect([orders.start, orders.snapshot(), [...orders.cursors]]).toEqual([1, ['b', 'c', 'd'], [['billing', 2]]])
 
-    await Promise.all([mails.remove('new'), mails.add('later', { id: 'later' }), orders.append('e')])
-    await expect(restore(file, { replace: false })).rejects.toThrow(/jobs mails: .*--replace[^]*topic orders: .*--replace/)
-    await restore(file)
-    expect([[...mails.jobs()], [...mails.schedules.keys()], orders.end]).toEqual([jobs, ['digest'], 4])
-  })
-})
+      await Promise.all([mails.remove('new'), mails.add('later', { id: 'later' }), orders.append('e')])
+      await expect(restore(file, { replace: false })).rejects.toThrow(/jobs mails: .*--replace[^]*topic orders: .*--replace/)
+      await restore(file)
+      expect([[...mails.jobs()], [...mails.schedules.keys()], orders.end]).toEqual([jobs, ['digest'], 4])
+    })
+  },
+)
 
-it('restores times, stacks, a pause and limits, before a running worker can start a job', () =>
+it('restores times, stacks, a pause and limits, before a running worker can start a job', { tags: ['slow'] }, () =>
   inWorld(async ({ node, save, restore, world }) => {
     const stateOf = async ({ collections }: Awaited<ReturnType<typeof node>>): Promise<unknown[]> => {
       const state: unknown[] = [...collections.writer(Mails).jobs(), ...collections.describe().map(({ details }) => details?.(0).queue)]
@@ -69,7 +73,8 @@ it('restores times, stacks, a pause and limits, before a running worker can star
     expect(restored).toEqual(await stateOf(ann))
     for (const field of ['finishedAt', 'stack', 'rateLimit', 'appendedAt'])
       expect(restored).toContainEqual(expect.objectContaining({ [field]: expect.anything() }))
-  }))
+  }),
+)
 
 it('restores a file that release 0.5.1 has written', async () => {
   const file = await decodeBackup(readFileSync(new URL('release-0.5.1.backup', import.meta.url)), 'the file')
@@ -104,7 +109,7 @@ it('restores completed jobs in the order of their completion, so that retention 
     expect(Array.from(jobs.jobs(), ({ id }) => id)).toEqual(['a', 'c', 'd'])
   }))
 
-it('fails when the replicas of a queue or topic have a codec that refuses the saved values', () =>
+it('fails when the replicas of a queue or topic have a codec that refuses the saved values', { tags: ['slow'] }, () =>
   inWorld(async ({ node, save, restore }) => {
     const ann = await node()
     await Promise.all([mailsOn(ann), ordersOn(ann)])
@@ -116,9 +121,10 @@ it('fails when the replicas of a queue or topic have a codec that refuses the sa
     const [ofMails, ofOrders] = backup.collections.map((saved) => ({ ...backup, collections: [saved] }))
     await expect(restore(ofMails!, {}, 'staging')).rejects.toThrow("the collection's replicas refuse 3 entries")
     await expect(restore(ofOrders!, {}, 'staging')).rejects.toThrow("the collection's replicas refuse 4 entries")
-  }))
+  }),
+)
 
-it('fails when a queue has no room for a saved schedule', () =>
+it('fails when a queue has no room for a saved schedule', { tags: ['slow'] }, () =>
   inWorld(async ({ node, save, restore }) => {
     const mails = (await node()).collections.writer(Mails)
     await mails.schedule('digest', { every: '1d' }, '')
@@ -126,7 +132,8 @@ it('fails when a queue has no room for a saved schedule', () =>
     await mails.unschedule('digest')
     await Promise.all(Array.from({ length: 10_000 }, (_, i) => mails.schedule(String(i), { every: '1d' }, '')))
     await expect(restore(backup, { replace: false })).rejects.toThrow('no room for 1 of the saved schedules')
-  }))
+  }),
+)
 
 it('does not mistake jobs that retention has dropped meanwhile for refused ones', () =>
   inWorld(async ({ node, save, restore }) => {
@@ -139,7 +146,7 @@ it('does not mistake jobs that retention has dropped meanwhile for refused ones'
     expect(Array.from(mails.jobs(), ({ id }) => id)).toEqual(['bounced'])
   }))
 
-it('restores the time that entries have left, and neither saves nor removes leased entries', async () => {
+it('restores the time that entries have left, and neither saves nor removes leased entries', { tags: ['slow'] }, async () => {
   const backup = await inWorld(async ({ node, save, world }) => {
     const logins = (await node()).collections.writer(Logins)
     await logins.insert('lasting', 1)

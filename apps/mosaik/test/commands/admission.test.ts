@@ -5,7 +5,7 @@ import { simulate } from './simulated.ts'
 
 const [key, next] = [generateJwtKey('HS256'), generateJwtKey('HS256')]
 
-it('doctor names the members and clients with another policy, without showing its hash', () =>
+it('doctor names the members and clients with another policy, without showing its hash', { tags: ['slow'] }, () =>
   simulate(async ({ node, mosaik }, world) => {
     const validators = []
     for (const name of ['ann', 'bob', 'eve']) {
@@ -24,7 +24,8 @@ it('doctor names the members and clients with another policy, without showing it
     expect(texts[1]).toMatch(/on ann.* bob; \w{8} on eve$/)
     expect(texts[2]).toContain('one policy')
     expect(texts[0]).not.toContain(jwtValidator({ keys: [key] }).signature.slice(0, 8))
-  }))
+  }),
+)
 
 it('doctor names the tickets that are about to expire and have no successor', () =>
   simulate(async ({ node, mosaik }, world) => {

@@ -25,7 +25,7 @@ function serveName({ functions, discovery }: Network): void {
 }
 
 describe('the input', () => {
-  it('is JSON, text or nothing, and the result keeps its types', () =>
+  it('is JSON, text or nothing, and the result keeps its types', { tags: ['slow'] }, () =>
     simulate(async ({ node, mosaik }) => {
       const inputs: unknown[] = []
       ;(await node('ann')).functions.serve(Echo, (input) => (inputs.push(input), input))
@@ -34,7 +34,8 @@ describe('the input', () => {
       expect(await mosaik('call echo')).toEqual([{ $undefined: true }])
       await expect(mosaik('call echo {"n":')).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' })
       expect(inputs).toEqual([{ n: 7n }, 'ETH', undefined])
-    }))
+    }),
+  )
 
   it('is the whole standard input if it is -', () =>
     simulate(async ({ node, mosaik }) => {
@@ -51,7 +52,7 @@ describe('the input', () => {
 })
 
 describe('the handler', () => {
-  it('is chosen by --node, or by --key as a program chooses it', () =>
+  it('is chosen by --node, or by --key as a program chooses it', { tags: ['slow'] }, () =>
     simulate(async ({ node, mosaik }) => {
       const [ann, bob, eve] = [await node('ann'), await node('bob'), await node('eve')]
       for (const each of [ann, bob]) serveName(each)
@@ -61,7 +62,8 @@ describe('the handler', () => {
       for (const name of ['ann', 'bob', 'bob', 'ann']) expect(await mosaik(`call echo --node ${name}`)).toEqual([name])
       expect(await failure(mosaik('call echo --node eve'))).toEqual([3, 'ERR_NOT_FOUND', expect.stringContaining('eve does not serve')])
       expect(await failure(mosaik('call echo --node anne'))).toEqual([3, 'ERR_NOT_FOUND', expect.stringContaining('did you mean "ann"')])
-    }))
+    }),
+  )
 
   it('is every handler with --all, each with its own outcome', () =>
     simulate(async ({ node, mosaik }) => {
@@ -117,7 +119,7 @@ describe('the function', () => {
       )
     }))
 
-  it('is found on a node that gives no reports', () =>
+  it('is found on a node that gives no reports', { tags: ['slow'] }, () =>
     simulate(async ({ node, mosaik }, world) => {
       const bootstrap = (await node('ann')).local.addresses
       const { functions } = await world.node('shop', { inspect: false, discovery: { bootstrap } })
@@ -126,11 +128,12 @@ describe('the function', () => {
       })
       await sleep(world.clock, 2_000)
       expect(await mosaik('call it')).toEqual([1])
-    }))
+    }),
+  )
 })
 
 describe('the exit code', () => {
-  it('is 4 if the call ran, 3 if it did not, and 1 if that is unknown', () =>
+  it('is 4 if the call ran, 3 if it did not, and 1 if that is unknown', { tags: ['slow'] }, () =>
     simulate(async ({ node, mosaik }) => {
       const { functions } = await node('ann')
       const serve = (name: string, run: () => unknown, options = {}): unknown =>
@@ -154,7 +157,8 @@ describe('the exit code', () => {
       expect(await outcome('closed')).toEqual([3, 'ERR_NOT_ALLOWED', expect.stringContaining('does not admit')])
       expect(await outcome('strict 1')).toEqual([3, 'ERR_INVALID_DATUM', expect.stringContaining('too small')])
       expect(await outcome('missing --wait')).toEqual([3, 'ERR_OFFLINE', expect.stringContaining('did not run')])
-    }))
+    }),
+  )
 
   it('is 3 without a network', () => simulate(async ({ mosaik }) => expect((await failure(mosaik('call echo')))[0]).toBe(3)))
 

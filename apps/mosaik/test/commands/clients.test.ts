@@ -25,7 +25,7 @@ async function visitorOf(world) {
   return withMonitor(visitor)
 }
 
-it('commands that write or read single entries copy nothing, and others only their collection', () =>
+it('commands that write or read single entries copy nothing, and others only their collection', { tags: ['slow'] }, () =>
   simulate(async ({ node, mosaik, background }, world) => {
     const db = (await node('ann')).database('shop')
     const [orders, jobs, events] = [db.writer(Orders), db.writer(defineWorkQueue('jobs')), db.writer(defineTopic('events'))]
@@ -61,7 +61,8 @@ it('commands that write or read single entries copy nothing, and others only the
     await db.writer(defineCell('mode')).write('off')
     await quickly(() => restoreCollections(client, backup.collections, { ...options, replace: true }))
     expect(db.reader(defineCell('mode')).get()).toBe('on')
-  }))
+  }),
+)
 
 it.each([
   ['has left', (_, replica) => replica.close()],

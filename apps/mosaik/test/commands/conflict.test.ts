@@ -43,7 +43,7 @@ async function inConflict(story) {
   await world.run(play, { within: '1h' })
 }
 
-it('each member warns once of a conflict, and its gauge is 1 until the other side has stopped', () =>
+it('each member warns once of a conflict, and its gauge is 1 until the other side has stopped', { tags: ['slow'] }, () =>
   inConflict(async ({ world, nodes, open, ann, eve, gauges, warned }) => {
     expect([...gauges(), ...warned()]).toEqual([1, 1, 1, 1, 1, 1])
     for (let minute = 0; minute < 12; minute++) {
@@ -57,9 +57,10 @@ it('each member warns once of a conflict, and its gauge is 1 until the other sid
     open(nodes[2], 'eve')
     await sleep(world.clock, 5_000)
     expect(warned()).toEqual([2, 2, 2])
-  }))
+  }),
+)
 
-it('a further side brings a further warning', () =>
+it('a further side brings a further warning', { tags: ['slow'] }, () =>
   inConflict(async ({ world, node, nodes, open, gauges, warned }) => {
     const joe = await node('joe')
     const heal = world.partition([joe], nodes)
@@ -71,9 +72,10 @@ it('a further side brings a further warning', () =>
     await sleep(world.clock, 30_000)
     expect(gauges()).toEqual([2, 2, 2])
     expect(warned()).toEqual([2, 2, 2])
-  }))
+  }),
+)
 
-it('mosaik doctor and mosaik group show the sides of a conflict, and no remedy for another problem', () =>
+it('mosaik doctor and mosaik group show the sides of a conflict, and no remedy for another problem', { tags: ['slow'] }, () =>
   inConflict(async ({ mosaik }) => {
     const findings = []
     await expect(mosaik('doctor', { onValue: (value) => findings.push(value) })).rejects.toMatchObject({ code: 'ERR_UNHEALTHY' })
@@ -87,9 +89,10 @@ it('mosaik doctor and mosaik group show the sides of a conflict, and no remedy f
     const [{ health, advice }] = await mosaik('group sql')
     expect(health).toBe('at-risk')
     expect(advice).toEqual([expect.stringMatching(/serves on ann, bob.*waits on eve/), expect.stringContaining('MOSAIK_EXISTING')])
-  }))
+  }),
+)
 
-it('mosaik backup and mosaik sql use the side that serves, without waiting for the other', () =>
+it('mosaik backup and mosaik sql use the side that serves, without waiting for the other', { tags: ['slow'] }, () =>
   inConflict(async ({ mosaik, world }) => {
     const file = join(temporary(), 'sql.db')
     const began = world.clock.monotonic()
@@ -98,4 +101,5 @@ it('mosaik backup and mosaik sql use the side that serves, without waiting for t
     expect(await mosaik(['sql', 'SELECT v FROM t', '--group-secret', 'sesame'])).toEqual([{ v: 'ann' }])
     using backup = new DatabaseSync(file, { readOnly: true })
     expect(backup.prepare('SELECT v FROM t').all()).toEqual([{ v: 'ann' }])
-  }))
+  }),
+)

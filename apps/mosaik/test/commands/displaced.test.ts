@@ -45,7 +45,7 @@ async function fork(world: SimWorld, names: boolean) {
   return { visitor, merge }
 }
 
-it('watch prints each displaced value, and ls shows the count and the latest', async () => {
+it('watch prints each displaced value, and ls shows the count and the latest', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 1, lan: true })
   using output = captureOutput()
   await world.run(async () => {

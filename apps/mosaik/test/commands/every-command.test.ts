@@ -13,7 +13,7 @@ it('every command and action has a test of its main case', () => {
   expect(tested.toSorted(), 'add the case to simulated.ts, or to real.ts if it needs sockets or files').toEqual(COMMAND_NAMES.toSorted())
 })
 
-it.each(Object.entries(SIMULATED))('mosaik %s', async (command, test) => {
+it.each(Object.entries(SIMULATED))('mosaik %s', { tags: ['slow'] }, async (command, test) => {
   using home = mkdtempDisposableSync(join(tmpdir(), 'mosaik-verb-'))
   for (const variable of ['HOME', 'XDG_CONFIG_HOME', 'APPDATA']) vi.stubEnv(variable, home.path)
   await simulate(async (scene, world) => {

@@ -28,7 +28,7 @@ async function until(world, holds) {
   while (!holds()) await sleep(world.clock, 100)
 }
 
-it('mosaik group and the metrics show the size of a file and the progress of its transfer', () =>
+it('mosaik group and the metrics show the size of a file and the progress of its transfer', { tags: ['slow'] }, () =>
   simulate(async (scene, world) => {
     const ann = await member(scene, world, 'ann')
     await ann.group.execute(BYTES)
@@ -40,7 +40,8 @@ it('mosaik group and the metrics show the size of a file and the progress of its
     const transfer = { received: expect.toSatisfy((bytes) => bytes > 0 && bytes < BYTES), total: ann.gauge('state') }
     expect(members).toMatchObject([{ stateBytes: ann.gauge('state') }, { transfer }])
     await until(world, () => bob.gauge('transfer_size') === 0 && bob.gauge('state') > BYTES)
-  }))
+  }),
+)
 
 it('a state on disk shares no backup with other data, and mosaik restore names the way for its file', async () => {
   await simulate(async (scene, world) => {
@@ -53,7 +54,7 @@ it('a state on disk shares no backup with other data, and mosaik restore names t
   )
 })
 
-it('a backup that leaves out SQLite prints the commands that save everything', () =>
+it('a backup that leaves out SQLite prints the commands that save everything', { tags: ['slow'] }, () =>
   simulate(async (scene, world) => {
     await sqlMember(scene, world)
     await (await scene.node('bob')).database('app').writer(defineMap('stock')).insert('bolts', 1)
@@ -68,7 +69,8 @@ it('a backup that leaves out SQLite prints the commands that save everything', (
       saved.push(await scene.mosaik([verb, join(directory, file), ...flags], { logger }))
     expect(saved).toMatchObject([[{ name: 'sql' }], [{ name: 'stock' }]])
     expect(warnings).toEqual([])
-  }))
+  }),
+)
 
 it('those commands name a group by its id if its name is ambiguous or needs quotes', () => {
   const group = (name, digit) => ({ name, kind: 'group', group: digit.repeat(64) })
@@ -78,7 +80,7 @@ it('those commands name a group by its id if its name is ambiguous or needs quot
   expect(commands([], [group('counter', '2')])).toEqual([])
 })
 
-it('the advice for a lost majority has the flag that the recovery needs', () =>
+it('the advice for a lost majority has the flag that the recovery needs', { tags: ['slow'] }, () =>
   simulate(async (scene, world) => {
     const start = (label) => member({ ...scene, replicas: 3 }, world, label)
     const [ann, ...lost] = [await start('ann'), await start('bob'), await start('eve')]
@@ -91,7 +93,8 @@ it('the advice for a lost majority has the flag that the recovery needs', () =>
     const [command] = /group NAME recover[^.]*/.exec(advice.join())
     const recovered = await scene.mosaik(command.replace('NAME', 'files').replace('TEXT', 'sesame'))
     expect(recovered).toMatchObject([{ leader: expect.any(String) }])
-  }))
+  }),
+)
 
 it('mosaik group upgrade ends the way back to 0.9 for SQLite without new rules', () =>
   simulate(async (_, world) => {

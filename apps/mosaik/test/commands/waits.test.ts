@@ -39,7 +39,7 @@ it('bench stream ends when a beacon stops reading', () =>
     await expect(mosaik('bench stream --seconds 5 --size 1')).rejects.toThrow('stopped reading')
   }))
 
-it('pub warns when a consumer stops reading', () =>
+it('pub warns when a consumer stops reading', { tags: ['slow'] }, () =>
   simulate(async ({ node, background }, world) => {
     const { streams } = await node('ann')
     streams.consume(Ticks)
@@ -48,9 +48,10 @@ it('pub warns when a consumer stops reading', () =>
     await using _pub = background('pub ticks 1 --count 1000000', logger)
     await sleep(world.clock, 6_000)
     expect(warning.value).toContain('a consumer of ticks takes no more items; still waiting')
-  }))
+  }),
+)
 
-it('pub waits for every consumer that is there, also mosaik sub', () =>
+it('pub waits for every consumer that is there, also mosaik sub', { tags: ['slow'] }, () =>
   simulate(async ({ node, mosaik, background }, world) => {
     const [ann, bob] = [await node('ann'), await node('bob')]
     const consumers = [ann, bob, bob].map(({ streams }) => streams.consume(Ticks))
@@ -58,9 +59,10 @@ it('pub waits for every consumer that is there, also mosaik sub', () =>
     await sleep(world.clock, 2_000)
     expect(await mosaik('pub ticks 1')).toMatchObject([{ sent: 1, consumers: 3 }])
     expect(await Promise.all([...consumers.map((each) => each.receive()), sub.next()])).toEqual([1, 1, 1, 1])
-  }))
+  }),
+)
 
-it('pub ends when a slow consumer has all items, and fails with the number that a stuck one has left', () =>
+it('pub ends when a slow consumer has all items, and fails with the number that a stuck one has left', { tags: ['slow'] }, () =>
   simulate(async ({ node, mosaik }, world) => {
     const consumer = (await node('ann')).streams.consume(Ticks, { bufferSize: 5 })
     const read = async (): Promise<void> => {
@@ -68,7 +70,8 @@ it('pub ends when a slow consumer has all items, and fails with the number that 
     }
     expect(await Promise.all([mosaik('pub ticks 1 --count 20'), read()])).toMatchObject([[{ sent: 20 }], undefined])
     await expect(mosaik('pub ticks 1 --count 20')).rejects.toThrow('sent 20 items, but 15 deliveries')
-  }))
+  }),
+)
 
 it('pub names a consumer that does not subscribe', () =>
   simulate(async ({ node, mosaik }) => {

@@ -5,7 +5,7 @@ import { run } from '../typed.ts'
 import { NETWORK } from './scene.ts'
 import { simulate } from './simulated.ts'
 
-it('group shows each zone as one line of text and why a member votes, and doctor names a zone with a majority', () =>
+it('group shows each zone as one line of text and why a member votes, and doctor names a zone with a majority', { tags: ['slow'] }, () =>
   simulate(async (_, world) => {
     const bootstrap: string[] = []
     for (const [label, zone] of Object.entries({ ann: 'eu-1a', bob: 'eu-1a', eve: 'x\u001b[2J\ny', dan: 'eu-1a' })) {
@@ -25,4 +25,5 @@ it('group shows each zone as one line of text and why a member votes, and doctor
     expect(text).toMatch(/^dan .*learner .* eu-1a .* ranks below /m)
     expect(text).not.toContain('\u001b[2J')
     expect(text).toMatch(/eu-1a holds a majority of the voters of shop.*\n.*run replicas in at least 3 zones/)
-  }))
+  }),
+)

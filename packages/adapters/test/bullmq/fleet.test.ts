@@ -33,6 +33,7 @@ const inFleet = (test) =>
 
 it(
   'idle workers take turns, a job costs three entries, and no client holds a collection',
+  { tags: ['slow'] },
   inFleet(async ({ workers, queue, web, leader, pass, logged }) => {
     const [turns, db] = [[], leader.database('app')]
     const pods = await workers(4, async (_, i) => void turns.push(i))
@@ -46,6 +47,7 @@ it(
 
 it(
   'eight workers finish a backlog as fast as each can work',
+  { tags: ['slow'] },
   inFleet(async ({ workers, queue, world, pass, until }) => {
     let done = 0
     await workers(8, () => pass(20).then(() => done++))
@@ -70,6 +72,7 @@ it(
 
 it(
   'the turn of a worker that does not respond passes to the next, and a lost worker leaves the list',
+  { tags: ['slow'] },
   inFleet(async ({ workers, queue, world, pass }) => {
     const turns = []
     const [first] = await workers(2, async (job, i) => void turns.push([i, job.attemptsStarted]))
@@ -117,6 +120,7 @@ it(
 
 it(
   'a handler reads the row that was stored before its job, also while its copy loads',
+  { tags: ['slow'] },
   inFleet(async ({ pod, web, queue, nodes, world }) => {
     const rows = web.db.writer(defineMap('rows'), { copy: false })
     const place = (id) => rows.set(id, new Uint8Array(id === 0 ? 500_000 : 1)).then(() => queue.add('job', id))
@@ -170,6 +174,7 @@ it(
 
 it(
   'a worker that has dropped a copy takes no job until the copy is back',
+  { tags: ['slow'] },
   inFleet(async ({ start, web, queue, pass }) => {
     const machine = programOn(await start({ client: true, memoryLimit: '1MiB' }))
     const [rows, copy] = [web.db.writer(defineMap('rows'), { copy: false }), machine.db.reader(defineMap('rows'))]
@@ -183,6 +188,7 @@ it(
 
 it(
   'a lock is renewed while a copy lags, and a job that cannot start in time goes back',
+  { tags: ['slow'] },
   inFleet(async ({ pod, web, queue, nodes, world }) => {
     const machine = await pod()
     const [copy, worker] = [machine.db.reader(defineMap('rows')), machine.worker(null, { lockDuration: 8_000 })]

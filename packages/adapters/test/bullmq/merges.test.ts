@@ -37,6 +37,7 @@ async function workOff(program, name) {
 
 it(
   'gives new ids to many jobs, in steps that both nodes share, and keeps one job for each jobId',
+  { tags: ['slow'] },
   merging({
     apart: (side, n) => side.queue().addBulk([...jobsOf(700, n), { name: 'same', data: 'same', opts: { jobId: 'same' } }]),
     async after(...sides) {
@@ -52,6 +53,7 @@ it(
 
 it(
   'keeps each parent waiting for its own child when both get new ids',
+  { tags: ['slow'] },
   merging({
     async apart(side, n) {
       const [parents, worker] = [side.queue('parents'), side.worker(null, {}, 'parents')]

@@ -6,6 +6,7 @@ import { emitted, jobsOf, programOn } from './program.ts'
 
 it(
   "a producer gets Mosaik's errors in an outage, and a worker continues as soon as it ends",
+  { tags: ['slow'] },
   onService({ replicas: 3 }, async ({ world, nodes, pass }) => {
     const program = programOn(nodes[0], { timeout: '5s' })
     const [queue, flows] = [program.queue(), program.flows()]
@@ -76,6 +77,7 @@ it.each(['replica', 'client'])('a closing %s takes no further job, and lets the 
 
 it(
   'a job has stalled only if its lock has expired, and two searches have seen no renewal',
+  { tags: ['slow'] },
   onService({ replicas: 3 }, async ({ world, nodes, pass }) => {
     const settings = { lockDuration: 30_000, stalledInterval: 30_000 }
     const [holder, sweeper] = nodes.slice(0, 2).map((node) => programOn(node).worker(null, settings))

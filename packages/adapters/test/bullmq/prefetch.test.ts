@@ -4,6 +4,7 @@ import { emitted, jobsOf, programOn } from './program.ts'
 
 it(
   'jobs that arrive faster than one for each round trip still start within a few round trips',
+  { tags: ['slow'] },
   onService({ replicas: 3 }, async ({ world, nodes, pass }) => {
     const [queue, waits] = [programOn(nodes[0]).queue(), []]
     const worker = programOn(nodes[1]).worker(async ({ data }) => void waits.push(world.now - data), { concurrency: 64 })

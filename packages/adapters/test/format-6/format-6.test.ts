@@ -10,6 +10,7 @@ const PARTS = ['snapshot', 'tail']
 
 it.each(['0.7.0', '0.8.0', '0.10.0', '0.11.0'])(
   'an unchanged program of %s keeps its group ids, and opens its stores whole',
+  { tags: ['slow'] },
   async (version) => {
     const stored = JSON.parse(readFileSync(keptFile(`${version}.json`), 'utf8'))
     await using world = simWorld({ seed: 1 })

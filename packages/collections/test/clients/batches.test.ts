@@ -17,20 +17,23 @@ describe('set and delete in a database', () => {
     })(),
   )
 
-  it.each(['replica', 'client'])('on a %s pass the memory limit only by the writes in flight, and every delete succeeds', (role) =>
-    withClients(async (world) => {
-      const replica = await world.open({}, { total: 2 ** 20, heap: Infinity })
-      const map = (role === 'client' ? await world.client() : replica).writer(defineMap('blobs'))
-      await map.extend(Array.from({ length: 400 }, (_, i) => [`old ${i}`, 0]))
-      const burst = (from) =>
-        Array.from({ length: 200 }, (_, i) => [map.set(`new ${from + i}`, new Uint8Array(100_000)), map.delete(`old ${from + i}`)])
-      for (const from of [0, 200]) {
-        const pairs = burst(from).map((pair) => pair.map(outcome))
-        const [sets, deletes] = await Promise.all([0, 1].map((at) => Promise.all(pairs.map(async (pair) => pair[at]))))
-        expect(deletes.filter((code) => code.startsWith('ERR'))).toEqual([])
-        expect(sets.filter((code) => code === 'ERR_FULL').length).toBeGreaterThan(from === 0 ? 150 : 199)
-      }
-      expect([...map.range({ prefix: 'old' })]).toEqual([])
-    })(),
+  it.each(['replica', 'client'])(
+    'on a %s pass the memory limit only by the writes in flight, and every delete succeeds',
+    { tags: ['slow'] },
+    (role) =>
+      withClients(async (world) => {
+        const replica = await world.open({}, { total: 2 ** 20, heap: Infinity })
+        const map = (role === 'client' ? await world.client() : replica).writer(defineMap('blobs'))
+        await map.extend(Array.from({ length: 400 }, (_, i) => [`old ${i}`, 0]))
+        const burst = (from) =>
+          Array.from({ length: 200 }, (_, i) => [map.set(`new ${from + i}`, new Uint8Array(100_000)), map.delete(`old ${from + i}`)])
+        for (const from of [0, 200]) {
+          const pairs = burst(from).map((pair) => pair.map(outcome))
+          const [sets, deletes] = await Promise.all([0, 1].map((at) => Promise.all(pairs.map(async (pair) => pair[at]))))
+          expect(deletes.filter((code) => code.startsWith('ERR'))).toEqual([])
+          expect(sets.filter((code) => code === 'ERR_FULL').length).toBeGreaterThan(from === 0 ? 150 : 199)
+        }
+        expect([...map.range({ prefix: 'old' })]).toEqual([])
+      })(),
   )
 })

@@ -35,6 +35,7 @@ it(
 
 it(
   'a client reads on behind an entry that the survivor has, but did not know to be committed',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const replicas = await world.replicas()
     const client = await world.client()

@@ -10,6 +10,7 @@ const times = (length, make) => Promise.all(Array.from({ length }, (_, i) => mak
 
 it(
   'reads that exceed a message together all succeed, and one that does so alone is refused',
+  { tags: ['slow'] },
   withClients(async (world) => {
     await world.database()
     const counts = (await world.client()).writer(Counts, REMOTE)
@@ -33,6 +34,7 @@ it(
 
 it(
   'clients with copies take turns at a key without waiting for timers',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const replica = await world.database()
     const clients = await times(8, () => world.client())
@@ -68,6 +70,7 @@ it(
 
 it(
   'a run may read 64 keys without a copy, and a body that draws its key is told so',
+  { tags: ['slow'] },
   withClients(async (world) => {
     await world.database()
     const counts = (await world.client()).writer(Counts, REMOTE)

@@ -9,6 +9,7 @@ const REMOTE = { copy: false }
 
 it(
   'a copy that is on its way holds up jobs, entries, locks and its own calls, and nothing else',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const [replica, db] = [await world.database(), await world.client()]
     await fill(replica.writer(Rows), 30)
@@ -43,6 +44,7 @@ it(
 
 it(
   'a job waits for a copy that is loaded again',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const [replica, db] = [await world.database(), await world.client()]
     const [rows, found] = [db.reader(Rows), Promise.withResolvers()]
@@ -83,6 +85,7 @@ it.each(['stays', 'moves'])('a strong read after an aborted write is final if th
 
 it(
   'a client that is far behind keeps its lock, and is offline until it has caught up',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const [replica, db] = [await world.database(), await world.client()]
     const [rows, lock] = [db.reader(Rows), await db.writer(Locks).acquire('a')]

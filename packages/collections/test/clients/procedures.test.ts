@@ -73,6 +73,7 @@ it(
 
 it(
   'a large request passes a narrow link, and one above the limit fails alone',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const [replicas, client] = [await world.replicas(), await world.client()]
     await client.reader(Counts).when.online()
@@ -93,6 +94,7 @@ it(
 
 it(
   'a reply may be nothing, an invalid one fails as the handler, and large ones wait for each other',
+  { tags: ['slow'] },
   withClients(async (world) => {
     await world.database()
     const call = procedure(await world.client())

@@ -6,6 +6,7 @@ const Rows = defineMap('rows')
 
 it(
   'clients keep their copies while the replicas are replaced, and then spread over the followers',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const replicas = await world.replicas()
     const clients = []

@@ -129,6 +129,7 @@ it(
 
 it(
   'leased entries and locks of a client last while it runs, and end with it',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const [leader] = await world.replicas()
     const [db, Locks] = [await world.client(), defineLocks('locks')]

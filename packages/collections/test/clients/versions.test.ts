@@ -6,6 +6,7 @@ const Counts = defineMap('counts')
 
 it(
   'a client whose replica has lost its leader is online again only with the writes that it has missed',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const [leader, ...followers] = await world.replicas({ consensus: 'fast' })
     const db = await world.client()
@@ -25,6 +26,7 @@ it(
 
 it(
   'the changes that a client has missed during a recovery have versions of the new lineage',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const replicas = await world.three()
     const db = await world.client()

@@ -135,6 +135,7 @@ it(
 
 it(
   'a replica that replays without a leader returns a result that it has',
+  { tags: ['slow'] },
   onDisk(async ({ world, node, disk, db, snapshot }) => {
     const jobs = db.writer(Jobs)
     jobs.work(() => 42)

@@ -107,6 +107,7 @@ it(
 
 it(
   'competing transfers lose nothing, and increments never run twice',
+  { tags: ['slow'] },
   inWorld(async (world) => {
     const all = (await world.three()).map(open)
     const each = (body) =>
@@ -148,6 +149,7 @@ it(
 
 it(
   'holds refuses the write of a former holder',
+  { tags: ['slow'] },
   inWorld(async (world) => {
     const [a, b] = (await world.three({ consensus: {} })).map(open)
     const write = ({ db, stock }, lock, value) =>
@@ -163,6 +165,7 @@ it(
 
 it(
   'a completion outlasts what its handler does afterwards, awaited or not',
+  { tags: ['slow'] },
   inWorld(async (world) => {
     const { db, stock, mails } = open((await world.three())[1])
     const [failures, signals] = [[], []]
@@ -243,6 +246,7 @@ it(
 
 it(
   'a transaction takes 512 Maps, and no more',
+  { tags: ['slow'] },
   inWorld(async (world) => {
     const db = await world.database()
     const maps = Array.from({ length: 513 }, (_, i) => db.writer(defineMap(`map ${i}`)))
@@ -290,7 +294,7 @@ it(
 it.each([
   ['timeout', 'ERR_TIMEOUT'],
   ['removal', 'ERR_NOT_FOUND'],
-])('a %s aborts a handler that repeats its completing transaction without a pause', (cause, code) =>
+])('a %s aborts a handler that repeats its completing transaction without a pause', { tags: ['slow'] }, (cause, code) =>
   inWorld(async (world) => {
     const { db, mails } = open((await world.three())[1])
     const full = db.writer(defineWorkQueue('full', {}, { capacity: 1 }))
@@ -315,7 +319,7 @@ it.each([
   ['a snapshot has hidden its job', { cut: 1_500, retention: { entries: 0 }, writes: 100 }],
   ['its caller has aborted it', { cut: 1_500, retention: { entries: 0 }, aborts: true }],
   ['the lease ends first', { cut: 10_000 }],
-])('a completion whose answer comes too late is no failure if %s', (_, { cut, retention, writes = 0, aborts }) =>
+])('a completion whose answer comes too late is no failure if %s', { tags: ['slow'] }, (_, { cut, retention, writes = 0, aborts }) =>
   inWorld(async (world) => {
     const [a, b, { db, stock }] = (await world.three({ consensus: {}, retention: { entries: 16 } })).map(open)
     const jobs = db.writer(defineWorkQueue('jobs', {}, { attempts: 1, retention }))
@@ -415,7 +419,7 @@ it.each([
     0,
     ({ db, stock }) => [() => stock.increment('n'), () => db.transaction((tx) => tx.in(stock).increment('other'))],
   ],
-])('%s do not starve a transaction', (_, busy, writesOf) =>
+])('%s do not starve a transaction', { tags: ['slow'] }, (_, busy, writesOf) =>
   inWorld(async (world) => {
     const members = (await world.three()).map(open)
     const { db, stock, events } = members[1]
@@ -433,6 +437,7 @@ it.each([
 
 it(
   'a transaction does not overtake the writes that its node holds back',
+  { tags: ['slow'] },
   inWorld(async (world) => {
     const [a, b] = (await world.three()).map(open)
     const reads = (async () => {
@@ -515,6 +520,7 @@ it.each(['increment', 'insert'])('%ss of its own node do not starve a transactio
 
 it(
   'reads and increments of one key that alternate on a node build no backlog',
+  { tags: ['slow'] },
   inWorld(async (world) => {
     const { db, stock, orders } = open((await world.three())[1])
     const calls = []
@@ -529,6 +535,7 @@ it(
 
 it(
   'increments do not starve a transaction while smaller ones of its node read some of its keys',
+  { tags: ['slow'] },
   inWorld(async (world) => {
     const members = (await world.three()).map(open)
     const { db, stock, orders } = members[1]

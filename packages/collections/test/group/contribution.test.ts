@@ -71,7 +71,7 @@ async function halfway(world: CollectionWorld, continuing: Collection<unknown>, 
   )
 }
 
-it('pieces stay unseen until the last one, and the contributor waits for it', async () => {
+it('pieces stay unseen until the last one, and the contributor waits for it', { tags: ['slow'] }, async () => {
   await using world = new CollectionWorld('unseen')
   const [main, other] = await world.some(2)
   const { continuing, ending } = await forked(world, main!, [other!])
@@ -85,24 +85,28 @@ it('pieces stay unseen until the last one, and the contributor waits for it', as
   expect([...sizes]).toEqual([2 * FILES, 3 * FILES, 3 * FILES - 1])
 })
 
-it.each([0, 1])('of two members with the same state one sends, and either finishes when the other is killed (%d)', async (killed) => {
-  await using world = new CollectionWorld('resume')
-  const [main, ...others] = await world.some(3)
-  const storage = memoryLog()
-  const open = (node: Node): Writer => node.collections.writer(Files, node === main ? { storage } : { retention })
-  const { continuing, ending } = await forked(world, main!, others, open)
-  await halfway(world, continuing, ending[0]!)
-  await halfway(world, continuing, ending[1]!)
-  world.crash(others[killed]!)
-  await world.until(
-    () => continuing.size === 3 * FILES,
-    () => `the merge; the sizes are ${[continuing, ...ending].map(({ size }) => size).join(', ')}`,
-  )
-  const log = await storage.entries(1, storage.last.index)
-  expect(log.filter(({ bytes }) => Buffer.from(bytes).includes('other 11'))).toHaveLength(1) // a key of the first half
-})
+it.each([0, 1])(
+  'of two members with the same state one sends, and either finishes when the other is killed (%d)',
+  { tags: ['slow'] },
+  async (killed) => {
+    await using world = new CollectionWorld('resume')
+    const [main, ...others] = await world.some(3)
+    const storage = memoryLog()
+    const open = (node: Node): Writer => node.collections.writer(Files, node === main ? { storage } : { retention })
+    const { continuing, ending } = await forked(world, main!, others, open)
+    await halfway(world, continuing, ending[0]!)
+    await halfway(world, continuing, ending[1]!)
+    world.crash(others[killed]!)
+    await world.until(
+      () => continuing.size === 3 * FILES,
+      () => `the merge; the sizes are ${[continuing, ...ending].map(({ size }) => size).join(', ')}`,
+    )
+    const log = await storage.entries(1, storage.last.index)
+    expect(log.filter(({ bytes }) => Buffer.from(bytes).includes('other 11'))).toHaveLength(1) // a key of the first half
+  },
+)
 
-it('a member on disk that is killed during its contribution finishes it after the restart', async () => {
+it('a member on disk that is killed during its contribution finishes it after the restart', { tags: ['slow'] }, async () => {
   await using world = new CollectionWorld('restart')
   const [main, other] = await world.some(2)
   const open = (node: Node): Writer => node.collections.writer(Files, { retention, storage: diskOf(world, node) })
@@ -115,7 +119,7 @@ it('a member on disk that is killed during its contribution finishes it after th
   expect([continuing.size, again.size]).toEqual([3 * FILES, 3 * FILES])
 })
 
-it('a member that joins by a snapshot during a contribution merges as the others do', async () => {
+it('a member that joins by a snapshot during a contribution merges as the others do', { tags: ['slow'] }, async () => {
   await using world = new CollectionWorld('joiner')
   const [main, other] = await world.some(2)
   const { continuing, ending } = await forked(world, main!, [other!])
@@ -134,7 +138,7 @@ it('a member that joins by a snapshot during a contribution merges as the others
   expect(incarnationOf()).toBe(incarnation) // without the pieces it would have returned as a new member
 })
 
-it('the leader drops the pieces of a state whose only holder has died', async () => {
+it('the leader drops the pieces of a state whose only holder has died', { tags: ['slow'] }, async () => {
   await using world = new CollectionWorld('abandoned')
   const warnings: string[] = []
   const ignore = (): void => {}
@@ -149,7 +153,7 @@ it('the leader drops the pieces of a state whose only holder has died', async ()
   expect(continuing.size).toBe(2 * FILES)
 })
 
-it('a member starts again in a third lineage when the second one ends before the merge', async () => {
+it('a member starts again in a third lineage when the second one ends before the merge', { tags: ['slow'] }, async () => {
   await using world = new CollectionWorld('third')
   const [main, other, third] = await world.some(3)
   const rejoin = world.partition(third!)
@@ -168,6 +172,7 @@ it('a member starts again in a third lineage when the second one ends before the
 
 it.each(sized([2], [2, 4]))(
   'a member on disk that passes through %d lineages before a merge brings all their states after a restart',
+  { tags: ['slow'] },
   async (count) => {
     await using world = new CollectionWorld('passage')
     const [traveller, ...hosts] = await world.some(count + 1)
@@ -198,7 +203,7 @@ it.each(sized([2], [2, 4]))(
   },
 )
 
-it('values that the lineage holds are not sent, and a state that adds nothing is not sent at all', async () => {
+it('values that the lineage holds are not sent, and a state that adds nothing is not sent at all', { tags: ['slow'] }, async () => {
   await using world = new CollectionWorld('abridged')
   const nodes = await world.some(3)
   const [a, , c] = nodes.map((node) => node.collections.writer(Files, { retention }))
@@ -229,25 +234,29 @@ it('values that the lineage holds are not sent, and a state that adds nothing is
   expect(a!.get('new')).toBe('value')
 })
 
-it('quorum members that are spread over two lineages without a leader gather in one, with the writes of both', async () => {
-  await using world = new CollectionWorld('gather')
-  const nodes = await world.some(3)
-  const open = (node: Node, quorum: number) => node.collections.writer(Lines, { quorum, storage: diskOf(world, node) })
-  const heal = world.partition(nodes[2]!)
-  const before = nodes.map((node) => open(node, 1))
-  await world.run(Promise.all([before[0]!.pushBack('left'), before[2]!.pushBack('right')]))
-  await world.level(before[0]!, before[1]!)
-  await world.run(Promise.all(before.map((lines) => lines.close())))
-  const after = nodes.map((node) => open(node, 3))
-  expect(await world.run(outcome(after[0]!.pushBack('refused', { timeout: '2s' })))).toBe('ERR_OFFLINE')
-  heal()
-  await world.together(...after)
-  await world.until(
-    () => after.every(({ length }) => length === 2),
-    () => 'both lines',
-  )
-  expect([...after[0]!].sort()).toEqual(['left', 'right'])
-})
+it(
+  'quorum members that are spread over two lineages without a leader gather in one, with the writes of both',
+  { tags: ['slow'] },
+  async () => {
+    await using world = new CollectionWorld('gather')
+    const nodes = await world.some(3)
+    const open = (node: Node, quorum: number) => node.collections.writer(Lines, { quorum, storage: diskOf(world, node) })
+    const heal = world.partition(nodes[2]!)
+    const before = nodes.map((node) => open(node, 1))
+    await world.run(Promise.all([before[0]!.pushBack('left'), before[2]!.pushBack('right')]))
+    await world.level(before[0]!, before[1]!)
+    await world.run(Promise.all(before.map((lines) => lines.close())))
+    const after = nodes.map((node) => open(node, 3))
+    expect(await world.run(outcome(after[0]!.pushBack('refused', { timeout: '2s' })))).toBe('ERR_OFFLINE')
+    heal()
+    await world.together(...after)
+    await world.until(
+      () => after.every(({ length }) => length === 2),
+      () => 'both lines',
+    )
+    expect([...after[0]!].sort()).toEqual(['left', 'right'])
+  },
+)
 
 it('a member on disk that has abandoned its lineage for lack of a quorum merges its state after a restart', async () => {
   await using world = new CollectionWorld('abandoned and restarted')
@@ -298,7 +307,7 @@ it('a member keeps its writes until it has caught up, although the log of the li
   expect(sleeper!.size).toBe(19)
 })
 
-it('a newcomer whose connection breaks while it fetches the stamps does not take the state without them', async () => {
+it('a newcomer whose connection breaks while it fetches the stamps does not take the state without them', { tags: ['slow'] }, async () => {
   await using world = new CollectionWorld('flap')
   const [a, b] = await world.some(2)
   const first = a!.collections.writer(Lines, { retention })
@@ -369,7 +378,7 @@ it('close() hands the writes of a member without a majority to a leader in reach
   expect([...other!.keys()]).toEqual(['kept 0', 'other 0'])
 })
 
-it('a piece that needs longer than all timeouts arrives over a narrow link', async () => {
+it('a piece that needs longer than all timeouts arrives over a narrow link', { tags: ['slow'] }, async () => {
   await using world = new CollectionWorld('slow piece')
   const Patient = defineMap<string, string>('files', undefined, { consensus: { maxVoters: 1 } })
   const [a, b] = await world.some(2)

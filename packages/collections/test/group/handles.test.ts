@@ -103,7 +103,7 @@ describe('changes', () => {
     ])
   })
 
-  it('are bounded: a slow reader gets the number that it missed', async () => {
+  it('are bounded: a slow reader gets the number that it missed', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld(6)
     const [a] = await world.some(1)
     const writer = a!.collections.writer(Ages)
@@ -115,7 +115,7 @@ describe('changes', () => {
     expect(oldest).toMatchObject({ type: 'write', key: '904', value: 0 })
   })
 
-  it('start with a reset on a node that joins late', async () => {
+  it('start with a reset on a node that joins late', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld(7)
     const [a, b] = await world.some(2)
     const writer = a!.collections.writer(Ages)

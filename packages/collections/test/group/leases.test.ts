@@ -6,7 +6,7 @@ import { CollectionWorld } from './world.ts'
 // Leases are the same for all kinds of collection. These tests use those of Locks.
 
 describe('a lease', () => {
-  it('is renewed once for all that a handle holds, unseen by readers, and not while it holds nothing', async () => {
+  it('is renewed once for all that a handle holds, unseen by readers, and not while it holds nothing', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('renewals')
     const [a, b] = await members(world, 3)
     const entriesIn = async (ms: number): Promise<number> => {
@@ -59,7 +59,7 @@ describe('a lease', () => {
     expect((await granted(world, requeued)).token).toBeGreaterThan(lock.token)
   })
 
-  it('outlasts interruptions of less than half of its timeout, whenever they begin', async () => {
+  it('outlasts interruptions of less than half of its timeout, whenever they begin', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('interruptions')
     const [a, b] = await members(world, 3)
     const lock = await world.run(b.locks.acquire('x'))

@@ -90,7 +90,7 @@ describe('the only writer', () => {
 })
 
 describe('a sole member with a log on disk', () => {
-  it('knows the ancestors of its lineage after a restart', async () => {
+  it('knows the ancestors of its lineage after a restart', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('ancestors')
     const disk = world.sim.disk('disk')
     const storage = (): LogStore => fileLog('/log', { disk: disk.mount({ clock: world.sim.clock }) })
@@ -129,7 +129,7 @@ describe('a sole member with a log on disk', () => {
 })
 
 describe('many readers', () => {
-  it('follow two writers, and bond with nobody else', async () => {
+  it('follow two writers, and bond with nobody else', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('many')
     const [a, b] = await world.some(2)
     const writers = [a!, b!].map(({ collections }) => collections.writer(Prices))

@@ -96,7 +96,7 @@ describe('with quorum', () => {
     { outage: 8_000, by: 'a partition', waits: false },
     { outage: 21_000, by: 'a partition', waits: true },
     { outage: 21_000, by: 'a pause', waits: true },
-  ])('after $outage ms without a quorum through $by, waiting again is $waits', async ({ outage, by, waits }) => {
+  ])('after $outage ms without a quorum through $by, waiting again is $waits', { tags: ['slow'] }, async ({ outage, by, waits }) => {
     await using world = new CollectionWorld(`outage ${outage}`)
     const all = await members(world, 3, { quorum: 3 })
     const [a, b] = all
@@ -116,7 +116,7 @@ describe('with quorum', () => {
   it.each([
     { why: 'the others stood still for its first half', pause: 10_000, consensus: {} },
     { why: 'a long election timeout hides its start', pause: 0, consensus: { electionTimeout: '8s' } },
-  ])('waits again after a partition although $why', async ({ pause, consensus }) => {
+  ])('waits again after a partition although $why', { tags: ['slow'] }, async ({ pause, consensus }) => {
     await using world = new CollectionWorld('noticed late')
     const [a, b, c] = await members(world, 3, { quorum: 3 }, defineLocks('locks', { consensus }))
     await world.run(a.locks.acquire('first'))
@@ -181,7 +181,7 @@ describe('with quorum', () => {
     expect([b.locks.group.isLeader, attempt.grantedAt! - resumedAt > 5_000]).toEqual([true, waits])
   })
 
-  it('never has two holders, although the majority moves to another lineage', async () => {
+  it('never has two holders, although the majority moves to another lineage', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('exclusion')
     const [a, b, c] = await members(world, 3, { quorum: 2, leaseTimeout: '20s' })
     const user = await observer(world, { quorum: 2, leaseTimeout: '20s' })

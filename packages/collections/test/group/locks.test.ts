@@ -6,7 +6,7 @@ import { type Attempt, collect, endOf, follow, granted, Locks, members, metric, 
 import { CollectionWorld, errorOf, type Node, outcome } from './world.ts'
 
 describe('acquire', () => {
-  it('grants in the order of arrival, shared requests together, with growing tokens', async () => {
+  it('grants in the order of arrival, shared requests together, with growing tokens', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('order')
     const [a, b, c] = await members(world, 3)
     const asked = [[a, 'exclusive'], [b, 'shared'], [c, 'shared'], [a, 'exclusive'], [b, 'shared']] as const // prettier-ignore
@@ -29,7 +29,7 @@ describe('acquire', () => {
     expect(c.locks.snapshot().size).toBe(0)
   })
 
-  it('rejects with ERR_FULL when 65 536 requests hold or wait', async () => {
+  it('rejects with ERR_FULL when 65 536 requests hold or wait', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('full')
     const [{ locks }] = await members(world, 1)
     for (let batch = 0; batch < 64; batch++)
@@ -71,7 +71,7 @@ describe('acquire', () => {
     expect((await world.run(again.acquire('x'))).token).toBeGreaterThan(first.token)
   })
 
-  it('withdraws a request that times out or is aborted, and lets those behind it pass', async () => {
+  it('withdraws a request that times out or is aborted, and lets those behind it pass', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('withdraw')
     const [a, b, c] = await members(world, 3)
     await world.run(a.locks.acquire('x', { mode: 'shared' }))

@@ -52,7 +52,7 @@ async function agree(world: CollectionWorld, nodes: readonly Member[]): Promise<
 }
 
 describe.each([2, 3])('%i members of which one has other types', (count) => {
-  it('keep equal states through snapshots, and that member reports the misfits', async () => {
+  it('keep equal states through snapshots, and that member reports the misfits', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld(`misfits ${count}`)
     const nodes = await members(world, count)
     const strict = nodes.at(-1)!.collections.writer(Strict)

@@ -172,7 +172,7 @@ function verify(subject: Subject, changes: readonly Change[], acknowledged: read
 }
 
 describe.each(Object.keys(subjects))('a %s under faults', (kind) => {
-  it.each(SEEDS)('behaves like a plain structure, and applies each write once (seed %i)', async (seed) => {
+  it.each(SEEDS)('behaves like a plain structure, and applies each write once (seed %i)', { tags: ['slow'] }, async (seed) => {
     const subject = subjects[kind] as Subject
     await using world = new CollectionWorld(`${kind} ${seed}`)
     const nodes = await world.some(4)

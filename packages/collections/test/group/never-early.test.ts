@@ -64,7 +64,7 @@ async function tokens(world: CollectionWorld, count: number) {
   return { ...service, insert, expectOnTime }
 }
 
-it('a write that an interim leader has appended, but could not commit, does not expire early', async () => {
+it('a write that an interim leader has appended, but could not commit, does not expire early', { tags: ['slow'] }, async () => {
   await using world = new CollectionWorld('interim leader')
   const { members, kill, outage, insert, expectOnTime } = await tokens(world, 3)
   const [first, ...others] = members

@@ -101,7 +101,7 @@ function expectOnTime(lateness: number, allowed = 1_000): void {
 }
 
 describe('timers', () => {
-  it('never fire early and at most 1 s late, whatever the wall clocks do', async () => {
+  it('never fire early and at most 1 s late, whatever the wall clocks do', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('timers')
     const [leader, follower] = await group(world, 3)
     for (const [item, ms] of [1, 30, 999, 5_000, 45_000].entries()) {
@@ -128,7 +128,7 @@ describe('timers', () => {
     expect([items.version.index, items.group.position.value.index]).toEqual([index, index + 1])
   })
 
-  it('are continued by a new leader', async () => {
+  it('are continued by a new leader', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('new leader')
     const [leader, { items } = leader!] = await group(world, 3)
     const began = world.sim.now
@@ -168,7 +168,7 @@ describe('timers', () => {
     expectOnTime((await goneAt(world, items, 0)) - began - 40_000, 100)
   })
 
-  it('fire in several ticks when there are many', async () => {
+  it('fire in several ticks when there are many', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('many')
     const { items } = (await group(world, 1))[0]!
     await world.run(items.add(0, 2_000, 10_000))
@@ -183,7 +183,7 @@ describe('timers', () => {
 })
 
 describe('an age limit', () => {
-  it('removes no item early, and none more than 1 s late', async () => {
+  it('removes no item early, and none more than 1 s late', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('ages')
     const { items } = (await group(world, 3))[1]!
     const addedAt: number[] = []

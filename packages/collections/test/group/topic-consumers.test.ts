@@ -162,7 +162,7 @@ describe('seek', () => {
     expect([seen.join(''), b.topic.cursors.get('c')]).toEqual(['dacdd', 4])
   })
 
-  it('refuses cursor 10 001, and a consumer of it warns and waits for room', async () => {
+  it('refuses cursor 10 001, and a consumer of it warns and waits for room', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('full')
     const [a] = await members(world, 1)
     await append(world, a.topic, 'a')
@@ -185,30 +185,34 @@ it('a topic with a secret does not show the names of its cursors in metrics', as
 })
 
 describe('a merge', () => {
-  it.each(['before', 'during'])('appends what the ended side has, and a cursor created %s the fork skips nothing', async (when) => {
-    await using world = new CollectionWorld('merge')
-    const all = await members(world, 3)
-    const [a, b, c] = all
-    await append(world, a.topic, 'a')
-    const early = when === 'before' ? consume(c) : undefined
-    const reads = [a, c].map(({ topic }) => outcome(collect(topic.read({ to: 7 }))))
-    await world.pass(1_000)
-    const heal = world.partition(c.node)
-    await world.until(() => c.topic.isOnline && c.topic.group.lineage !== a.topic.group.lineage, () => 'a fork', 120_000) // prettier-ignore
-    expect([await append(world, a.topic, 'bcde'), await append(world, c.topic, 'xy')]).toEqual([[1, 2, 3, 4], [1, 2]]) // prettier-ignore
-    const consumer = early ?? consume(c, 0, { from: 2 })
-    await world.until(() => c.topic.cursors.get('c') === 3, () => 'the consumer to advance in the fork') // prettier-ignore
-    const [seen, continuing] = [consumer.seen(), a.topic.group.lineage]
-    const signal = consumer.signal()
-    expect(signal?.aborted).toBe(false)
-    heal()
-    await world.together(...all.map(({ topic }) => topic))
-    await world.until(() => b.topic.cursors.get('c') === 7, () => `the consumer to catch up: ${consumer.seen()}`) // prettier-ignore
-    expect([c.topic.group.lineage, c.topic.snapshot().join('')]).toEqual([continuing, 'abcdexy'])
-    expect(consumer.seen()).toBe(`${seen}${when === 'before' ? '' : ' 0a'} 1b 2c 3d 4e 5x 6y`)
-    expect(await world.run(Promise.all(reads))).toEqual(['done', 'ERR_SUPERSEDED'])
-    expect(signal?.reason).toMatchObject({ code: 'ERR_LEASE_LOST' })
-  })
+  it.each(['before', 'during'])(
+    'appends what the ended side has, and a cursor created %s the fork skips nothing',
+    { tags: ['slow'] },
+    async (when) => {
+      await using world = new CollectionWorld('merge')
+      const all = await members(world, 3)
+      const [a, b, c] = all
+      await append(world, a.topic, 'a')
+      const early = when === 'before' ? consume(c) : undefined
+      const reads = [a, c].map(({ topic }) => outcome(collect(topic.read({ to: 7 }))))
+      await world.pass(1_000)
+      const heal = world.partition(c.node)
+      await world.until(() => c.topic.isOnline && c.topic.group.lineage !== a.topic.group.lineage, () => 'a fork', 120_000) // prettier-ignore
+      expect([await append(world, a.topic, 'bcde'), await append(world, c.topic, 'xy')]).toEqual([[1, 2, 3, 4], [1, 2]]) // prettier-ignore
+      const consumer = early ?? consume(c, 0, { from: 2 })
+      await world.until(() => c.topic.cursors.get('c') === 3, () => 'the consumer to advance in the fork') // prettier-ignore
+      const [seen, continuing] = [consumer.seen(), a.topic.group.lineage]
+      const signal = consumer.signal()
+      expect(signal?.aborted).toBe(false)
+      heal()
+      await world.together(...all.map(({ topic }) => topic))
+      await world.until(() => b.topic.cursors.get('c') === 7, () => `the consumer to catch up: ${consumer.seen()}`) // prettier-ignore
+      expect([c.topic.group.lineage, c.topic.snapshot().join('')]).toEqual([continuing, 'abcdexy'])
+      expect(consumer.seen()).toBe(`${seen}${when === 'before' ? '' : ' 0a'} 1b 2c 3d 4e 5x 6y`)
+      expect(await world.run(Promise.all(reads))).toEqual(['done', 'ERR_SUPERSEDED'])
+      expect(signal?.reason).toMatchObject({ code: 'ERR_LEASE_LOST' })
+    },
+  )
 
   it('does not disturb a read whose lineage only continues in a child', async () => {
     await using world = new CollectionWorld('child')

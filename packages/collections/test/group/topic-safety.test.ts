@@ -13,7 +13,7 @@ async function timesOf(topic: TopicReader<string>): Promise<unknown[]> {
 }
 
 describe('a topic', () => {
-  it('keeps each limit that an append omits, even if the append precedes the catch-up', async () => {
+  it('keeps each limit that an append omits, even if the append precedes the catch-up', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('omitted')
     const [a] = await members(world, 1, { retention: { entries: 3 } })
     await append(world, a.topic, 'abc')
@@ -27,7 +27,7 @@ describe('a topic', () => {
     expect(a.topic.snapshot()).toEqual([])
   })
 
-  it('keeps the times of entries through a merge and a snapshot, and an unused side takes the limits', async () => {
+  it('keeps the times of entries through a merge and a snapshot, and an unused side takes the limits', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('times')
     const [a, b, c] = await members(world, 3, { retention: { entries: 2 } })
     const heal = world.partition(c.node)

@@ -72,7 +72,7 @@ describe('retention', () => {
     },
   )
 
-  it('keeps 64 MiB by default, and `Infinity` lifts that', async () => {
+  it('keeps 64 MiB by default, and `Infinity` lifts that', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('default')
     const { collections } = await world.node()
     const [usual, lifted] = [{ entries: 99 }, { bytes: Infinity }].map((retention) =>
@@ -96,7 +96,7 @@ describe('retention', () => {
     expect([...other.snapshot()]).toEqual(['c', 'd'])
   })
 
-  it('removes an entry no earlier than its age and at most 1 s later, whatever the wall clocks say', async () => {
+  it('removes an entry no earlier than its age and at most 1 s later, whatever the wall clocks say', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('age')
     const all = await members(world, 3, { retention: { age: '1m' } })
     const [{ topic }] = all
@@ -158,7 +158,7 @@ describe('read', () => {
   })
 })
 
-it('keeps entries, ids, cursors and ages on disk across a restart, and passes them on in a snapshot', async () => {
+it('keeps entries, ids, cursors and ages on disk across a restart, and passes them on in a snapshot', { tags: ['slow'] }, async () => {
   await using world = new CollectionWorld('disk')
   const Orders = ordersOf({ retention: { entries: 3, age: '2m' } })
   const open = (node: Node) =>

@@ -158,7 +158,7 @@ describe('failedRetention', () => {
 })
 
 describe('retryAll and removeAll', () => {
-  it('handle each of many jobs once, although they fail again, from a node that has just started', async () => {
+  it('handle each of many jobs once, although they fail again, from a node that has just started', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('bulk')
     const queue = await world.queue()
     await addFailed(world, queue, Array.from(Array(2_500).keys(), String))

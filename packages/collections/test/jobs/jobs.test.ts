@@ -8,7 +8,7 @@ import { fail, idsOf, Manual, QueueWorld } from './kit.ts'
 const TIMES = { addedAt: expect.any(Number), startedAt: expect.any(Number), finishedAt: expect.any(Number) }
 
 describe('a job', () => {
-  it('runs on a worker, and has its result on every node', async () => {
+  it('runs on a worker, and has its result on every node', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('result')
     const [a, b] = [await world.queue(), await world.observer()]
     const reader = (await world.node()).collections.reader(

@@ -6,7 +6,7 @@ import { fail, idsOf, Manual, QueueWorld } from './kit.ts'
 const numbered = (count) => Array.from({ length: count }, (_, i) => `job ${i}`)
 
 describe('a rate limit', () => {
-  it('holds in every period for all workers together, also when the leader dies', async () => {
+  it('holds in every period for all workers together, also when the leader dies', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('rate', { rateLimit: { max: 5, per: '1s' } })
     const [leader, ...others] = await world.voters()
     const starts = []

@@ -61,7 +61,7 @@ async function restrict(world: QueueWorld, queue: Queue): Promise<(other: Queue)
 }
 
 describe('limits, times, stacks, dates and a pause', () => {
-  it.each(sized([4], [4, 4_096]))('outlast a restart from a disk, with a log of %i entries', async (entries) => {
+  it.each(sized([4], [4, 4_096]))('outlast a restart from a disk, with a log of %i entries', { tags: ['slow'] }, async (entries) => {
     await using world = new QueueWorld('limits on disk')
     const disk = world.sim.disk('disk')
     const stored = () => ({ storage: fileLog('/log', { disk: disk.mount({ clock: world.sim.clock }) }), retention: { entries } })
@@ -74,7 +74,7 @@ describe('limits, times, stacks, dates and a pause', () => {
     await expectKept(after)
   })
 
-  it('reach a new member in a snapshot', async () => {
+  it('reach a new member in a snapshot', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('limits in a snapshot')
     const first = await world.queue({}, { retention: { entries: 2 } })
     const expectKept = await restrict(world, first)
@@ -84,7 +84,7 @@ describe('limits, times, stacks, dates and a pause', () => {
     await expectKept(second)
   })
 
-  it('are restored from a backup', async () => {
+  it('are restored from a backup', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('limits in a backup')
     const first = await world.queue()
     const expectKept = await restrict(world, first)
@@ -112,7 +112,7 @@ describe('a queue', () => {
     await expectToContinue(world, after)
   })
 
-  it('continues on a member that got it in a snapshot', async () => {
+  it('continues on a member that got it in a snapshot', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('snapshot')
     const first = await world.queue({}, { retention: { entries: 2 } })
     await fill(world, first)
@@ -163,7 +163,7 @@ describe('a fork', () => {
     }
   }
 
-  it('keeps the limits, times, stacks, dates and the pause of the side that ends', async () => {
+  it('keeps the limits, times, stacks, dates and the pause of the side that ends', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('limits in a merge')
     const queues = await world.voters()
     const merge = await fork(world, queues)
@@ -182,7 +182,7 @@ describe('a fork', () => {
     expect(queues.map(({ isPaused }) => isPaused)).toEqual([false, false, false])
   })
 
-  it('ends with the jobs and schedules of both sides, even above the capacity', async () => {
+  it('ends with the jobs and schedules of both sides, even above the capacity', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('union', { capacity: 4 })
     const queues = await world.voters()
     const [ours, , theirs] = queues

@@ -91,7 +91,7 @@ function commandOf(
 }
 
 describe('the machine of a WorkQueue', () => {
-  it('agrees with a simple model, and with a member that installs a snapshot before each command', () => {
+  it('agrees with a simple model, and with a member that installs a snapshot before each command', { tags: ['slow'] }, () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), (steps) => {
         const [replica, twin, model] = [new TestCopy(create()), new TestCopy(create()), new Model()]
@@ -131,7 +131,7 @@ describe('the machine of a WorkQueue', () => {
     expect(replica.items()).toEqual([])
   })
 
-  it('spreads a large cut of the retention over several commands', () => {
+  it('spreads a large cut of the retention over several commands', { tags: ['slow'] }, () => {
     const replica = new TestCopy(create())
     replica.write('~open', LEASE, 'peer', 6_000)
     replica.write('work', LEASE, LEASE, 5_000)

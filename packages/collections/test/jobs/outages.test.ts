@@ -70,7 +70,7 @@ const HANGING = { writeLatency: Infinity }
 
 // With two attempts, a single loss that counts would make a job suspect, so that it runs alone.
 describe('an outage costs each job one attempt, and then all run at once:', () => {
-  it.each([8_000, 25_000])('no network for %i ms', async (ms) => {
+  it.each([8_000, 25_000])('no network for %i ms', { tags: ['slow'] }, async (ms) => {
     await using world = new Service('network', 'disk', { attempts: 2 })
     const replicas = await world.start()
     await world.startJobs()
@@ -92,7 +92,7 @@ describe('an outage costs each job one attempt, and then all run at once:', () =
     expect(world.running).toEqual(inAttempt(2))
   })
 
-  it.each([2, 3])('%i of three replicas are killed', async (count) => {
+  it.each([2, 3])('%i of three replicas are killed', { tags: ['slow'] }, async (count) => {
     await using world = new Service('kills', 'disk')
     const victims = (await world.start()).slice(-count)
     await world.startJobs()
@@ -127,7 +127,7 @@ describe.each([
     ['is full', { size: 0 }, 10_000],
     // A follower works on for the 5 s after which its disk counts as hanging.
     ['hangs', HANGING, 15_000],
-  ])('whose disk %s move with the end of its lease, and are not suspect', async (_, shape, ms) => {
+  ])('whose disk %s move with the end of its lease, and are not suspect', { tags: ['slow'] }, async (_, shape, ms) => {
     await using world = new Service('one disk', 'disk', { attempts: 2 })
     const victim = (await world.start())[place]
     await world.startJobs()
@@ -145,7 +145,7 @@ describe('a job that crashes its process', () => {
     ['at once', 'memory', 5, 30_000, 1],
     ['late', 'memory', 3, 12_000, 3_000],
     ['late', 'disk', 3, 12_000, 3_000],
-  ])('%s takes one voter at a time: %s, %i voters, each away for %i ms', async (_, storage, count, awayMs, crashMs) => {
+  ])('%s takes one voter at a time: %s, %i voters, each away for %i ms', { tags: ['slow'] }, async (_, storage, count, awayMs, crashMs) => {
     await using world = new Service('poison', storage)
     const [{ queue }] = await world.start(count)
     const crashes = []
@@ -161,24 +161,28 @@ describe('a job that crashes its process', () => {
   })
 
   // The seeds choose the victim, and whether the new member leads afterwards.
-  it.each([1, 3, 18, 19])('waits for a voter that it has crashed just after a new member had joined, seed %i', async (seed) => {
-    await using world = new Service(`newcomer ${seed}`, 'memory')
-    const [leader, , lost] = await world.start()
-    world.kill(lost)
-    await world.pass(30_000)
-    let crashes = 0
-    world.onPoison = (replica) => {
-      crashes++
-      world.sim.clock.after(1, () => world.kill(replica))
-    }
-    const { queue } = await world.revive(lost)
-    await world.wait(() => queue.group.members.value.filter(({ standing }) => standing === 'voter').length === 3)
-    leader.queue.add(0, { id: 'poison' }).catch(() => {})
-    await world.pass(60_000)
-    expect(crashes).toBe(1)
-  })
+  it.each([1, 3, 18, 19])(
+    'waits for a voter that it has crashed just after a new member had joined, seed %i',
+    { tags: ['slow'] },
+    async (seed) => {
+      await using world = new Service(`newcomer ${seed}`, 'memory')
+      const [leader, , lost] = await world.start()
+      world.kill(lost)
+      await world.pass(30_000)
+      let crashes = 0
+      world.onPoison = (replica) => {
+        crashes++
+        world.sim.clock.after(1, () => world.kill(replica))
+      }
+      const { queue } = await world.revive(lost)
+      await world.wait(() => queue.group.members.value.filter(({ standing }) => standing === 'voter').length === 3)
+      leader.queue.add(0, { id: 'poison' }).catch(() => {})
+      await world.pass(60_000)
+      expect(crashes).toBe(1)
+    },
+  )
 
-  it('waits for a leader that it has crashed before the others learnt of its start', async () => {
+  it('waits for a leader that it has crashed before the others learnt of its start', { tags: ['slow'] }, async () => {
     await using world = new Service('poisoned leader', 'disk')
     const [leader, ...followers] = await world.start()
     for (const { node } of followers) world.sim.shapePath(leader.node.endpoint, node.endpoint, { latency: 20 })
@@ -203,7 +207,7 @@ describe('an innocent job whose voter is gone for good runs again', () => {
     ['after memberGrace', 3, 2_000, 19_000],
     ['after memberGrace if the voter died before the assignment', 3, undefined, 19_000],
     ['within 5 min if it is suspect', 2, 2_000, 307_000],
-  ])('%s', async (_, attempts, runsMs, ms) => {
+  ])('%s', { tags: ['slow'] }, async (_, attempts, runsMs, ms) => {
     await using world = new Service('gone', 'disk', { attempts })
     const [{ queue }, victim] = await world.start()
     // Each job goes to the next worker, so that each starts one.

@@ -39,7 +39,7 @@ describe.each([
     ['another voter joins', (world) => world.queue(), 20_000],
     ['an observer works', async (world) => (await world.observer()).work(new Manual().handler), 100],
     ['five minutes have passed', () => {}, 250_000],
-  ])('that is blocked gets to no other voter until %s', async (_, relieve, ms) => {
+  ])('that is blocked gets to no other voter until %s', { tags: ['slow'] }, async (_, relieve, ms) => {
     await using world = new QueueWorld('blocked', { consensus: {} })
     const { node, queue, later } = await running(world, victim, ['blocks'])
     world.sim.pause(node.endpoint)

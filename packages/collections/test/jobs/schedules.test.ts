@@ -10,7 +10,7 @@ function setClock(world: QueueWorld, queue: Queue, time: number): void {
 }
 
 describe('a schedule with an interval', () => {
-  it('adds one job for each interval, without drift, however many nodes set it', async () => {
+  it('adds one job for each interval, without drift, however many nodes set it', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('every')
     const [a, b] = [await world.queue(), await world.observer()]
     const starts: [number, unknown][] = []
@@ -68,7 +68,7 @@ describe('a schedule with an interval', () => {
 })
 
 describe.each([{ every: '1m' }, { cron: '* * * * *' }] as const)('the schedule %j', (repeat) => {
-  it('continues under a new leader, and adds one job for the times that it has missed', async () => {
+  it('continues under a new leader, and adds one job for the times that it has missed', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('missed')
     const [leader, a, b] = await world.voters()
     await world.run(a.schedule('tick', repeat, 1))
@@ -86,7 +86,7 @@ describe.each([{ every: '1m' }, { cron: '* * * * *' }] as const)('the schedule %
 })
 
 describe('a cron schedule', () => {
-  it("follows the leader's wall clock in its time zone, and repeats no time when that clock steps back", async () => {
+  it("follows the leader's wall clock in its time zone, and repeats no time when that clock steps back", { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('cron', { retention: { age: Infinity } })
     const [leader, other] = [await world.queue(), await world.observer()]
     const due = Math.ceil(world.sim.clock.now() / 60_000) * 60_000 + 60_000
@@ -171,7 +171,7 @@ it('refuses any other repeat', async () => {
     expect(await errorOf(queue.schedule('tick', repeat as never, 1)), JSON.stringify(repeat)).toMatchObject({ code: 'ERR_INVALID_OPTION' })
 })
 
-it('refuses schedule 10 001, but still replaces one', async () => {
+it('refuses schedule 10 001, but still replaces one', { tags: ['slow'] }, async () => {
   await using world = new QueueWorld('limit')
   const queue = await world.queue()
   await world.run(Promise.all(Array.from({ length: 10_000 }, (_, i) => queue.schedule(`s${i}`, { every: '1h' }, i))))

@@ -4,7 +4,7 @@ import { outcome } from '../group/world.ts'
 import { fail, idsOf, Manual, QueueWorld } from './kit.ts'
 
 describe('a worker', () => {
-  it('runs as many jobs at once as its concurrency, for as long as they take', async () => {
+  it('runs as many jobs at once as its concurrency, for as long as they take', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('concurrency')
     const [queue, one, three] = [await world.queue(), new Manual(), new Manual()]
     const other = await world.observer()

@@ -10,7 +10,7 @@ function stored(value) {
 }
 const plain = (value) => (value instanceof StoredBytes ? value.decode() : value)
 
-it('a history of batches keeps the last 8 MiB of changes, although the tree has moved their records', () => {
+it('a history of batches keeps the last 8 MiB of changes, although the tree has moved their records', { tags: ['slow'] }, () => {
   const [tree, history, model, made] = [new RecordTree(), new MapHistory(), new Map(), []]
   for (let n = 0; n < 30_000; n++) {
     const [index, key, cause] = [1 + Math.floor(n / 100), `key ${(n * n) % 997}`, n % 100 < 90 ? 'write' : 'limit']

@@ -18,38 +18,42 @@ const KEYS = {
   'in families': (below) => `${'tenant/'.repeat(below(4))}${below(3)}/${below(1_500)}`,
 }
 
-it.each(Object.entries(KEYS))('a tree and its clones agree with a Map while it grows and shrinks: keys %s', (seed, keyOf) => {
-  const prng = seededPrng(seed)
-  const below = (count) => Math.floor(prng.float() * count)
-  let tree = new RecordTree()
-  const model = new Map()
-  const used = []
-  const clones = []
-  const wrong = []
-  for (let step = 0; step < 40_000; step++) {
-    const isSet = below(10) < (step < 15_000 ? 9 : 1)
-    const key = used.length === 0 || (isSet && below(4) > 0) ? keyOf(below, step) : used[below(used.length)]
-    const value = below(3) === 0 ? step : String(step).padEnd(below(2_000) === 0 ? 40_000 : below(100))
-    const answers = [tree.get(key), isSet ? tree.set(key, stored(value), step + 1) : tree.delete(key)].map(plain)
-    if (answers.some((answer) => answer !== model.get(key))) wrong.push(step)
-    if (model.has(key) && tree.droppedStamp !== Number(model.get(key)) + 1) wrong.push(step)
-    if (isSet) used.push(key)
-    if (isSet) model.set(key, value)
-    else model.delete(key)
-    if (step % 5_000 !== 4_999) continue
-    clones.push({ clone: tree, entries: sorted(model), key })
-    tree.clone().set(key, stored('of a discarded clone'), 1)
-    tree = tree.clone()
-  }
-  expect(wrong).toEqual([])
-  for (const { clone, entries, key } of clones) {
-    expect(clone.size).toBe(entries.length)
-    expect(listed(clone.entries(key))).toBe(listed(entries.filter(([each]) => each >= key)))
-    expect(listed(clone.entriesDown(key))).toBe(listed(entries.filter(([each]) => each < key).reverse()))
-  }
-})
+it.each(Object.entries(KEYS))(
+  'a tree and its clones agree with a Map while it grows and shrinks: keys %s',
+  { tags: ['slow'] },
+  (seed, keyOf) => {
+    const prng = seededPrng(seed)
+    const below = (count) => Math.floor(prng.float() * count)
+    let tree = new RecordTree()
+    const model = new Map()
+    const used = []
+    const clones = []
+    const wrong = []
+    for (let step = 0; step < 40_000; step++) {
+      const isSet = below(10) < (step < 15_000 ? 9 : 1)
+      const key = used.length === 0 || (isSet && below(4) > 0) ? keyOf(below, step) : used[below(used.length)]
+      const value = below(3) === 0 ? step : String(step).padEnd(below(2_000) === 0 ? 40_000 : below(100))
+      const answers = [tree.get(key), isSet ? tree.set(key, stored(value), step + 1) : tree.delete(key)].map(plain)
+      if (answers.some((answer) => answer !== model.get(key))) wrong.push(step)
+      if (model.has(key) && tree.droppedStamp !== Number(model.get(key)) + 1) wrong.push(step)
+      if (isSet) used.push(key)
+      if (isSet) model.set(key, value)
+      else model.delete(key)
+      if (step % 5_000 !== 4_999) continue
+      clones.push({ clone: tree, entries: sorted(model), key })
+      tree.clone().set(key, stored('of a discarded clone'), 1)
+      tree = tree.clone()
+    }
+    expect(wrong).toEqual([])
+    for (const { clone, entries, key } of clones) {
+      expect(clone.size).toBe(entries.length)
+      expect(listed(clone.entries(key))).toBe(listed(entries.filter(([each]) => each >= key)))
+      expect(listed(clone.entriesDown(key))).toBe(listed(entries.filter(([each]) => each < key).reverse()))
+    }
+  },
+)
 
-it('entries that stay do not keep the buffers of removed entries', () => {
+it('entries that stay do not keep the buffers of removed entries', { tags: ['slow'] }, () => {
   const tree = new RecordTree()
   for (let n = 0; n < 20_000; n++) tree.set(`key ${n}`, stored('x'.repeat(1_000)), 1)
   for (let n = 0; n < 20_000; n++) if (n % 10 > 0) tree.delete(`key ${n}`)
@@ -58,7 +62,7 @@ it('entries that stay do not keep the buffers of removed entries', () => {
   expect(buffers.values().reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(4.5e6)
 })
 
-it('a tree moves no record while its entries are overwritten in the order of their writes', () => {
+it('a tree moves no record while its entries are overwritten in the order of their writes', { tags: ['slow'] }, () => {
   const tree = new RecordTree()
   const buffers = new Map()
   let moved = 0

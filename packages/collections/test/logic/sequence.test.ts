@@ -45,7 +45,7 @@ test('prepending works as well as appending', () => {
   expect([...sequence]).toEqual(upTo(3000))
 })
 
-test('every change matches that of an array, and older versions stay unchanged', () => {
+test('every change matches that of an array, and older versions stay unchanged', { tags: ['slow'] }, () => {
   const change = fc.tuple(fc.constantFrom('insert', 'insert', 'remove', 'with', 'take', 'drain', 'append'), fc.nat(), fc.integer())
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 3000 }), fc.array(change, { maxLength: 200, size: 'max' }), (length, changes) => {

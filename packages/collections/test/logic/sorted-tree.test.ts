@@ -26,7 +26,7 @@ function numbers(seed: number): (below: number) => number {
   }
 }
 
-test('a tree behaves like a sorted Map, and its clones stay unchanged', () => {
+test('a tree behaves like a sorted Map, and its clones stay unchanged', { tags: ['slow'] }, () => {
   fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 1, max: 4 }), (seed, length) => {
       const next = numbers(seed)

@@ -83,7 +83,7 @@ describe.each(Object.keys(machines))('%s', (kind) => {
     expect(other.dropped).toBe(0)
   }
 
-  test('arbitrary bytes that are not a command are refused and change nothing', () => {
+  test('arbitrary bytes that are not a command are refused and change nothing', { tags: ['slow'] }, () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 30 }), deliver), { numRuns: 300 })
     fc.assert(fc.property(fc.constantFrom(...METHODS), fc.array(data, { maxLength: 4 }), (method, args) => deliver(canonical([method, ...args]))), { numRuns: 300 }) // prettier-ignore
   })

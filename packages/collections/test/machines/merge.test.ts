@@ -157,7 +157,7 @@ function play(kind: Kind, seed: number, scale: number): void {
   }
 }
 
-test.each(Object.keys(MACHINES) as Kind[])('forks and merges of a %s follow the reference', (kind) => {
+test.each(Object.keys(MACHINES) as Kind[])('forks and merges of a %s follow the reference', { tags: ['slow'] }, (kind) => {
   const scale = fc.constantFrom(3, 4, 5, 6, 8, 12, 150)
   const runs = fc.check(
     fc.property(fc.noShrink(fc.noBias(fc.nat())), fc.noBias(scale), (seed, size) => play(kind, seed, size)),

@@ -72,7 +72,7 @@ function reply(machine: CollectionMachine<unknown>, payload: Uint8Array): string
 const stateOf = (machine: CollectionMachine<unknown>): string[] => hexOf([...machine.source().items()])
 
 describe.each(Object.keys(make))('%s', (kind) => {
-  it('replies to every command, and is then, what it is in release 0.1.0: to the byte', () => {
+  it('replies to every command, and is then, what it is in release 0.1.0: to the byte', { tags: ['slow'] }, () => {
     fc.assert(
       fc.property(fc.array(payloads, { minLength: 1, maxLength: 10 }), (commands) => {
         const [old, now] = [make[kind]!(released), make[kind]!(current)]

@@ -118,17 +118,21 @@ it('empties a work queue for a restore in steps', () => {
   expect(member.collection.size).toBe(0)
 })
 
-it.each([1_100, 8_000])('leaves a PriorityQueue as `removeMany` does, when a range removes %d of 9 000 entries', (count) => {
-  const entries = Array.from({ length: 9_000 }, (_, n) => [n, (n * 7_919) % 9_001, `value ${n}`])
-  const [member, twin] = [new Member('priority-queue'), new Member('priority-queue')]
-  for (const each of [member, twin]) each.write('extend', entries)
-  const keys = entries.slice(500, 500 + count).map(([, key]) => key)
-  expect(writeInSteps(member, 'removeRange', { from: 500, to: 500 + count }).reply).toBe(twin.write('removeMany', keys))
-  expect(member.machine.bytes).toBe(twin.machine.bytes)
-  for (const each of [member, twin]) each.write('extend', entries.slice(400, 600))
-  expect(member.write('popMax')).toEqual(twin.write('popMax'))
-  expect(member.bytes() === twin.bytes()).toBe(true)
-})
+it.each([1_100, 8_000])(
+  'leaves a PriorityQueue as `removeMany` does, when a range removes %d of 9 000 entries',
+  { tags: ['slow'] },
+  (count) => {
+    const entries = Array.from({ length: 9_000 }, (_, n) => [n, (n * 7_919) % 9_001, `value ${n}`])
+    const [member, twin] = [new Member('priority-queue'), new Member('priority-queue')]
+    for (const each of [member, twin]) each.write('extend', entries)
+    const keys = entries.slice(500, 500 + count).map(([, key]) => key)
+    expect(writeInSteps(member, 'removeRange', { from: 500, to: 500 + count }).reply).toBe(twin.write('removeMany', keys))
+    expect(member.machine.bytes).toBe(twin.machine.bytes)
+    for (const each of [member, twin]) each.write('extend', entries.slice(400, 600))
+    expect(member.write('popMax')).toEqual(twin.write('popMax'))
+    expect(member.bytes() === twin.bytes()).toBe(true)
+  },
+)
 
 describe('a Map that removes a range or a lease in steps', () => {
   const scenarios = fc.record({
@@ -218,7 +222,7 @@ describe('a Map that removes a range or a lease in steps', () => {
     expect(member.bytes() === twin.bytes()).toBe(true)
   }
 
-  it('has the state, the coverage and the history of a removal key by key', () => {
+  it('has the state, the coverage and the history of a removal key by key', { tags: ['slow'] }, () => {
     const base = { seed: 77, removed: 1_100, hasLimit: true }
     const examples = [
       [{ ...base, kept: 8_000, isLease: true, isInDatabase: true }],
@@ -231,19 +235,23 @@ describe('a Map that removes a range or a lease in steps', () => {
   })
 })
 
-it.each([false, true])('ends a lease with many locks in steps, as it ends a small one (in a database: %s)', (isInDatabase) => {
-  const [member, twin] = [new Member('locks', isInDatabase), new Member('locks', isInDatabase)]
-  const COUNT = 3_000
-  for (const each of [member, twin]) {
-    for (const id of [LEASE, OTHER_LEASE]) each.write('~open', id, 'peer', 6_000, ...(isInDatabase ? [each.to.address] : []))
-    each.write('~gate', 1, 'lineage', true, 0)
-    each.write('acquire', OTHER_LEASE, 0, 'lock 7', 'exclusive', true, 0)
-    for (let n = 1; n <= COUNT; n++) each.write('acquire', LEASE, n, `lock ${n}`, 'exclusive', true, 0)
-    for (const n of [2_000, 5]) each.write('acquire', OTHER_LEASE, n, `lock ${n}`, 'shared', true, 0)
-  }
-  const holders = (each: Member) => [...each.collection.state.snapshot()].map(([name, [{ mode, token }]]) => [name, mode, token])
-  writeInSteps(member, '~revoke', LEASE, 0)
-  for (let n = 1; n <= COUNT; n++) twin.write('release', LEASE, n, 0)
-  expect(holders(member)).toEqual(holders(twin))
-  expect(holders(member).map(([name]) => name)).toEqual(['lock 7', 'lock 2000', 'lock 5'])
-})
+it.each([false, true])(
+  'ends a lease with many locks in steps, as it ends a small one (in a database: %s)',
+  { tags: ['slow'] },
+  (isInDatabase) => {
+    const [member, twin] = [new Member('locks', isInDatabase), new Member('locks', isInDatabase)]
+    const COUNT = 3_000
+    for (const each of [member, twin]) {
+      for (const id of [LEASE, OTHER_LEASE]) each.write('~open', id, 'peer', 6_000, ...(isInDatabase ? [each.to.address] : []))
+      each.write('~gate', 1, 'lineage', true, 0)
+      each.write('acquire', OTHER_LEASE, 0, 'lock 7', 'exclusive', true, 0)
+      for (let n = 1; n <= COUNT; n++) each.write('acquire', LEASE, n, `lock ${n}`, 'exclusive', true, 0)
+      for (const n of [2_000, 5]) each.write('acquire', OTHER_LEASE, n, `lock ${n}`, 'shared', true, 0)
+    }
+    const holders = (each: Member) => [...each.collection.state.snapshot()].map(([name, [{ mode, token }]]) => [name, mode, token])
+    writeInSteps(member, '~revoke', LEASE, 0)
+    for (let n = 1; n <= COUNT; n++) twin.write('release', LEASE, n, 0)
+    expect(holders(member)).toEqual(holders(twin))
+    expect(holders(member).map(([name]) => name)).toEqual(['lock 7', 'lock 2000', 'lock 5'])
+  },
+)

@@ -74,7 +74,7 @@ describe.each(KINDS)('a large %s', (_, create, entries) => {
     }
   })
 
-  it('merges bounded records in bounded steps, and changes nothing before the commit', () => {
+  it('merges bounded records in bounded steps, and changes nothing before the commit', { tags: ['slow'] }, () => {
     const ours = filled(10_000)
     const theirs = ours.fork()
     theirs.write('b:1', 'remove', 7_000)
@@ -129,7 +129,7 @@ describe.each(KINDS)('a large %s', (_, create, entries) => {
   })
 })
 
-it('clear covers a run of equal stamps once, and 65 536 content stamps at most', () => {
+it('clear covers a run of equal stamps once, and 65 536 content stamps at most', { tags: ['slow'] }, () => {
   const vec = newVec()
   vec.replica.write('extend', upTo(66_000))
   finish(vec.machine.merging.restamp())

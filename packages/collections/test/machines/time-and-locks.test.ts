@@ -46,7 +46,7 @@ describe('housekeeping commands', () => {
 })
 
 describe('the machine of Locks', () => {
-  it('refuses request 65 537 and lease 65 537', () => {
+  it('refuses request 65 537 and lease 65 537', { tags: ['slow'] }, () => {
     const replica = opened()
     const { machine } = replica
     const context = { index: 9, offset: 0, term: 1 } as never
@@ -75,7 +75,7 @@ describe('the machine of Locks', () => {
     fc.tuple(fc.constant('~gate'), fc.constant(1), fc.constant('lineage'), fc.boolean()),
   ) // prettier-ignore
 
-  it('follows a list of requests, and a twin that is rebuilt from snapshots stays the same', () => {
+  it('follows a list of requests, and a twin that is rebuilt from snapshots stays the same', { tags: ['slow'] }, () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         const [replica, twin] = [opened(), opened()]

@@ -22,7 +22,7 @@ function command(prng: Prng): CollectionCommand {
 }
 stateMachineSuite('topic', () => ({ create: () => revealing(create()), command }), { describe, it }, { histories: 4, commands: 60 })
 
-it('EntryLog and its clones agree with an array', () => {
+it('EntryLog and its clones agree with an array', { tags: ['slow'] }, () => {
   const step = fc.oneof(
     fc.record({ push: fc.constantFrom(1, 3, 1_024), bytes: fc.constantFrom(0, 100) }),
     fc.record({ push: fc.constantFrom(1, 2), bytes: fc.constantFrom(40_000, 70_000) }),

@@ -83,7 +83,7 @@ function stepsOf(methods: Subject<unknown>['methods']): fc.Arbitrary<Step[]> {
 }
 
 function compare<State>(subject: Subject<State>): void {
-  test(`${subject.name}: as its twin, whatever way led there`, () => {
+  test(`${subject.name}: as its twin, whatever way led there`, { tags: ['slow'] }, () => {
     fc.assert(fc.property(stepsOf(subject.methods), (steps) => play(subject, steps)), { numRuns: sized(20, 60) }) // prettier-ignore
   })
 }

@@ -7,7 +7,7 @@ import { alone, brief, collected, counted, fork, Numbers, trio } from './maps.ts
 const keysOf = (map: Numbers): string => [...map.keys()].join(' ')
 
 describe('a ttl', () => {
-  it('ends an entry on every member, never early and at most 1 s late', async () => {
+  it('ends an entry on every member, never early and at most 1 s late', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('ttl')
     const { nodes, maps } = await trio(world)
     const { version } = await world.run(maps[1].insert('a', 1, { ttl: '10s' }))
@@ -21,7 +21,7 @@ describe('a ttl', () => {
     expect(nodes.map((node) => counted(node, 'map_expired'))).toEqual([1, 1, 1])
   })
 
-  it('is replaced, kept or set once, as each write promises', async () => {
+  it('is replaced, kept or set once, as each write promises', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('rules')
     const map = await alone(world)
     const [short, long] = [{ ttl: '5s' }, { ttl: '1m' }] as const
@@ -70,7 +70,7 @@ describe('a ttl', () => {
     expect(await Promise.all(calls.map(outcome))).toEqual(Array(5).fill('ERR_INVALID_OPTION'))
   })
 
-  it('goes on in a snapshot, under a new leader and after a restart from disk', async () => {
+  it('goes on in a snapshot, under a new leader and after a restart from disk', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('stores')
     const open = (node: Node): Numbers => {
       const storage = fileLog('/data', { disk: world.sim.disk(node.id).mount({ clock: node.endpoint.clock }) })
@@ -97,7 +97,7 @@ describe('a ttl', () => {
 })
 
 describe('a leased entry', () => {
-  it('stays while its handle lives, ends at once with close, and after leaseTimeout with a crash', async () => {
+  it('stays while its handle lives, ends at once with close, and after leaseTimeout with a crash', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('lease')
     const { nodes, maps } = await trio(world)
     const [map, , crashing] = maps
@@ -130,7 +130,7 @@ describe('a leased entry', () => {
   it.each([
     ['the log', 0],
     ['a snapshot', 100],
-  ])('is inserted again where the key is free, when its owner wakes up and catches up from %s', async (_, writes) => {
+  ])('is inserted again where the key is free, when its owner wakes up and catches up from %s', { tags: ['slow'] }, async (_, writes) => {
     await using world = new CollectionWorld('laptop')
     const [map] = (await trio(world, { retention: { entries: 16 } })).maps
     const node = await world.node({ retention: { entries: 16 } })
@@ -154,29 +154,33 @@ describe('a leased entry', () => {
     expect(keysOf(map)).toBe('taken')
   })
 
-  it('rejects with ERR_LEASE_LOST if its owner learns of the write only from a snapshot, in which it has ended', async () => {
-    await using world = new CollectionWorld('unseen')
-    const [map] = (await trio(world, { retention: { entries: 16 } })).maps
-    const node = await world.node({ retention: { entries: 16 } })
-    const owner = node.collections.writer(Numbers, { preference: 'observer', leaseTimeout: '1s' })
-    await world.run(owner.insert('a', 1, { lease: true }))
-    const others = world.nodes.filter((each) => each !== node).map(({ endpoint }) => endpoint)
-    const heal = world.sim.partition(others, [node.endpoint], { oneWay: true })
-    const write = outcome(owner.insert('b', 1, { lease: true }))
-    await world.pass(50)
-    expect(keysOf(map)).toBe('a b')
-    world.sim.pause(node.endpoint)
-    await world.pass(3_000)
-    for (let i = 0; i < 100; i++) await world.run(map.increment('n'))
-    for (const other of others) world.sim.breakConnection(node.endpoint, other)
-    heal()
-    world.sim.resume(node.endpoint)
-    expect(await world.run(write)).toBe('ERR_LEASE_LOST')
-    await world.pass(2_000)
-    expect(keysOf(map)).toBe('a n')
-  })
+  it(
+    'rejects with ERR_LEASE_LOST if its owner learns of the write only from a snapshot, in which it has ended',
+    { tags: ['slow'] },
+    async () => {
+      await using world = new CollectionWorld('unseen')
+      const [map] = (await trio(world, { retention: { entries: 16 } })).maps
+      const node = await world.node({ retention: { entries: 16 } })
+      const owner = node.collections.writer(Numbers, { preference: 'observer', leaseTimeout: '1s' })
+      await world.run(owner.insert('a', 1, { lease: true }))
+      const others = world.nodes.filter((each) => each !== node).map(({ endpoint }) => endpoint)
+      const heal = world.sim.partition(others, [node.endpoint], { oneWay: true })
+      const write = outcome(owner.insert('b', 1, { lease: true }))
+      await world.pass(50)
+      expect(keysOf(map)).toBe('a b')
+      world.sim.pause(node.endpoint)
+      await world.pass(3_000)
+      for (let i = 0; i < 100; i++) await world.run(map.increment('n'))
+      for (const other of others) world.sim.breakConnection(node.endpoint, other)
+      heal()
+      world.sim.resume(node.endpoint)
+      expect(await world.run(write)).toBe('ERR_LEASE_LOST')
+      await world.pass(2_000)
+      expect(keysOf(map)).toBe('a n')
+    },
+  )
 
-  it('is not inserted again after a transaction of its owner has removed it while the lease was lost', async () => {
+  it('is not inserted again after a transaction of its owner has removed it while the lease was lost', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('removed')
     const [map] = (await trio(world)).maps
     const node = await world.node()
@@ -210,21 +214,25 @@ describe('a leased entry', () => {
     expect([keysOf(maps[0]), counted(nodes[2], 'leases_lost')]).toEqual(['kept', 1])
   })
 
-  it('follows the writes that reached it before its lease ended, although its owner had given the lease up', async () => {
-    await using world = new CollectionWorld('late')
-    const [map] = (await trio(world)).maps
-    const node = await world.node()
-    const owner = node.collections.writer(Numbers, { preference: 'observer', leaseTimeout: '1s' })
-    await world.run(owner.extend(['removed', 'raised', 'borrowed'].map((key) => [key, 1]), { lease: true })) // prettier-ignore
-    const heal = world.partition(node)
-    await world.run(Promise.all([map.remove('removed'), map.increment('raised')]))
-    await world.pass(3_000)
-    expect([map.size, counted(node, 'leases_lost')]).toEqual([0, 1])
-    await world.run(Promise.all([map.insert('borrowed', 7), map.remove('borrowed')]))
-    heal()
-    await world.pass(5_000)
-    expect(Object.fromEntries(map)).toEqual({ borrowed: 1, raised: 2 })
-  })
+  it(
+    'follows the writes that reached it before its lease ended, although its owner had given the lease up',
+    { tags: ['slow'] },
+    async () => {
+      await using world = new CollectionWorld('late')
+      const [map] = (await trio(world)).maps
+      const node = await world.node()
+      const owner = node.collections.writer(Numbers, { preference: 'observer', leaseTimeout: '1s' })
+      await world.run(owner.extend(['removed', 'raised', 'borrowed'].map((key) => [key, 1]), { lease: true })) // prettier-ignore
+      const heal = world.partition(node)
+      await world.run(Promise.all([map.remove('removed'), map.increment('raised')]))
+      await world.pass(3_000)
+      expect([map.size, counted(node, 'leases_lost')]).toEqual([0, 1])
+      await world.run(Promise.all([map.insert('borrowed', 7), map.remove('borrowed')]))
+      heal()
+      await world.pass(5_000)
+      expect(Object.fromEntries(map)).toEqual({ borrowed: 1, raised: 2 })
+    },
+  )
 
   it('is not inserted again after a transaction of its owner has removed it while the next lease was being opened', async () => {
     await using world = new CollectionWorld('opening')
@@ -263,7 +271,7 @@ describe('a leased entry', () => {
 })
 
 describe('a merge of two lineages', () => {
-  it('adds increments, lets a write beat an expiry, counts a ttl anew, and may tear a transaction', async () => {
+  it('adds increments, lets a write beat an expiry, counts a ttl anew, and may tear a transaction', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('fork')
     const three = await trio(world)
     const [ours, , theirs] = three.maps
@@ -283,7 +291,7 @@ describe('a merge of two lineages', () => {
     expect(keysOf(ours)).toBe('both n torn written')
   })
 
-  it('leaves the leased entries of living owners, after each side has dropped those of the other', async () => {
+  it('leaves the leased entries of living owners, after each side has dropped those of the other', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('presence')
     const three = await trio(world)
     const [ours, , theirs] = three.maps

@@ -9,7 +9,7 @@ const keysOf = (map) => [...map.keys()].join(' ')
 const entriesOf = (keys) => keys.split(' ').map((key) => [key, 1])
 
 describe('a Map with limits', () => {
-  it('keeps the latest writes of every kind, also on a member that starts from a snapshot', async () => {
+  it('keeps the latest writes of every kind, also on a member that starts from a snapshot', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('latest')
     const open = async () => (await world.node()).collections.writer(bounded({ maxEntries: 8 }), { retention: { entries: 16 } })
     const [maps, model, prng] = [[await open()], new Set(), seededPrng('latest')]
@@ -32,19 +32,23 @@ describe('a Map with limits', () => {
     expect(counted(world.nodes[1], 'syncs_started')).toBeGreaterThan(0)
   })
 
-  it('stays within maxBytes when it is offered ten times as much, and evicts nothing for an oversized entry', async () => {
-    await using world = new CollectionWorld('bytes')
-    const { collections } = await world.node()
-    const map = collections.writer(bounded({ maxBytes: 100_000 }))
-    for (let i = 0; i < 1_000; i++) {
-      await world.run(map.insert(i, 'x'.repeat(2 * i), i % 2 ? { ttl: '1h' } : {}))
-      expect(collections.describe()[0].bytes).toBeLessThanOrEqual(100_000)
-    }
-    expect(collections.describe()[0].bytes).toBeGreaterThan(97_000)
-    const before = keysOf(map)
-    await world.run(map.insert(-1, 'x'.repeat(99_900)))
-    expect(keysOf(map)).toBe(before)
-  })
+  it(
+    'stays within maxBytes when it is offered ten times as much, and evicts nothing for an oversized entry',
+    { tags: ['slow'] },
+    async () => {
+      await using world = new CollectionWorld('bytes')
+      const { collections } = await world.node()
+      const map = collections.writer(bounded({ maxBytes: 100_000 }))
+      for (let i = 0; i < 1_000; i++) {
+        await world.run(map.insert(i, 'x'.repeat(2 * i), i % 2 ? { ttl: '1h' } : {}))
+        expect(collections.describe()[0].bytes).toBeLessThanOrEqual(100_000)
+      }
+      expect(collections.describe()[0].bytes).toBeGreaterThan(97_000)
+      const before = keysOf(map)
+      await world.run(map.insert(-1, 'x'.repeat(99_900)))
+      expect(keysOf(map)).toBe(before)
+    },
+  )
 
   it('reports evictions as expiries, from which a watch can continue', async () => {
     await using world = new CollectionWorld('watch')
@@ -62,7 +66,7 @@ describe('a Map with limits', () => {
     expect([counted(node, 'map_evicted'), counted(node, 'map_expired')]).toEqual([4, 0])
   })
 
-  it('takes a limit that a release adds, in steps, and keeps it until a release lifts it', async () => {
+  it('takes a limit that a release adds, in steps, and keeps it until a release lifts it', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('release')
     const { collections } = await world.node()
     const old = collections.writer(Numbers)
@@ -78,7 +82,7 @@ describe('a Map with limits', () => {
     expect(keysOf(old)).toBe('0 29999 a b')
   })
 
-  it('evicts alike on all members after a merge, and revives no evicted entry', async () => {
+  it('evicts alike on all members after a merge, and revives no evicted entry', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('merge')
     const three = await trio(world)
     const [a, , c] = three.nodes.map(({ collections }) => collections.writer(bounded({ maxEntries: 4 })))

@@ -26,7 +26,7 @@ function forked(): [Side, Side] {
 }
 
 describe('the merge of a counter', () => {
-  it('counts every increment once, whatever the order of merges and snapshots', () => {
+  it('counts every increment once, whatever the order of merges and snapshots', { tags: ['slow'] }, () => {
     const steps = fc.array(fc.tuple(fc.constantFrom('add', 'add', 'expire', 'merge', 'snapshot'), fc.nat(2), fc.nat(2)), {
       minLength: 25,
       maxLength: 40,

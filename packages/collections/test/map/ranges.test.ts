@@ -32,7 +32,7 @@ function matches(key: Key, { prefix, from, to, fromExclusive, toInclusive }: Key
 }
 
 describe('a range of a Map', () => {
-  it('holds the keys that satisfy all of its parts, in the order of their bytes', async () => {
+  it('holds the keys that satisfy all of its parts, in the order of their bytes', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('ranges')
     const map = (await world.node()).collections.writer(defineMap<Key, number>('mixed'))
     const all = [...new Set(fc.sample(keys, { numRuns: 4_000, seed: 1 }))].sort(compare)

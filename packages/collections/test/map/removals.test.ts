@@ -15,7 +15,7 @@ function everyTurn(world: CollectionWorld, isDue: () => boolean, look: () => voi
 }
 
 describe('a large removal from a Map', () => {
-  it('lets the event loop run, and is one step for readers, watches and later writes', async () => {
+  it('lets the event loop run, and is one step for readers, watches and later writes', { tags: ['slow'] }, async () => {
     const COUNT = 40_000
     await using world = new CollectionWorld('large')
     const map = await alone(world)
@@ -45,18 +45,22 @@ describe('a large removal from a Map', () => {
     expect((await world.run(changes.next())).value).toMatchObject({ method: 'remove', key: keyOf(COUNT - 4_095), result: COUNT - 4_095 })
   })
 
-  it('keeps the writes that arrive while a watch builds a large event, and the order of overlapping reads', async () => {
-    await using world = new CollectionWorld('behind')
-    const map = await alone(world)
-    await world.run(map.extend(entriesOf(17_000)))
-    const watch = map.watch()[Symbol.asyncIterator]()
-    const [first, second] = [watch.next(), watch.next()]
-    await world.run(Promise.all(Array.from({ length: 4_200 }, (_, n) => map.insert('a', n))))
-    expect((await world.run(first)).value.entries).toHaveLength(17_000)
-    expect([(await world.run(second)).value, (await world.run(watch.next())).value].map(brief)).toEqual(['write a:->0', 'write a:0>1'])
-  })
+  it(
+    'keeps the writes that arrive while a watch builds a large event, and the order of overlapping reads',
+    { tags: ['slow'] },
+    async () => {
+      await using world = new CollectionWorld('behind')
+      const map = await alone(world)
+      await world.run(map.extend(entriesOf(17_000)))
+      const watch = map.watch()[Symbol.asyncIterator]()
+      const [first, second] = [watch.next(), watch.next()]
+      await world.run(Promise.all(Array.from({ length: 4_200 }, (_, n) => map.insert('a', n))))
+      expect((await world.run(first)).value.entries).toHaveLength(17_000)
+      expect([(await world.run(second)).value, (await world.run(watch.next())).value].map(brief)).toEqual(['write a:->0', 'write a:0>1'])
+    },
+  )
 
-  it('ends a lease with one event, and its holder inserts again only the entries that nobody has removed', async () => {
+  it('ends a lease with one event, and its holder inserts again only the entries that nobody has removed', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('lease')
     const { nodes, maps } = await trio(world)
     const [leader, , holder] = maps

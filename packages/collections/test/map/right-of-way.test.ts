@@ -24,7 +24,7 @@ async function beside(
 }
 
 describe('a transaction beside a stream of plain writes', () => {
-  it('commits on every node, and no increment is lost', async () => {
+  it('commits on every node, and no increment is lost', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('increments')
     const { maps } = await trio(world)
     const updates = () => Promise.all([...maps, ...maps].map((map) => map.update('n', (n = 0) => n + 1e6, { timeout: '1s' })))

@@ -108,7 +108,7 @@ describe('transactions that compete', () => {
     expect(nodes.reduce((sum, node) => sum + counted(node, 'map_conflicts'), 0)).toBeGreaterThan(1)
   })
 
-  it('do not let a loop on the leader starve a distant node', async () => {
+  it('do not let a loop on the leader starve a distant node', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('distant')
     const { nodes, maps } = await trio(world)
     world.sim.shapePath(nodes[0].endpoint, nodes[2].endpoint, { latency: 30 })
@@ -136,7 +136,7 @@ describe('transactions that compete', () => {
     expect(world.sim.now - began).toBeLessThan(200)
   })
 
-  it('keep the sum of accounts, with a bounded number of retries', async () => {
+  it('keep the sum of accounts, with a bounded number of retries', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('bank')
     const { maps } = await trio(world)
     const { version } = await world.run(maps[0].extend(Array.from({ length: 6 }, (_, i) => [`${i}`, 100])))
@@ -207,7 +207,7 @@ describe('a chain of transactions on one key', () => {
     expect(Math.max(...outcomes.map(([, ms]) => ms))).toBeLessThan(2 * single)
   })
 
-  it('gives each node a fair share, with few conflicts', async () => {
+  it('gives each node a fair share, with few conflicts', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('shares')
     const { nodes, maps } = await trio(world)
     const [end, shares] = [world.sim.now + 1_000, [0, 0, 0]]
@@ -233,7 +233,7 @@ describe('a chain of transactions on one key', () => {
     expect(bought.map(({ result }) => result)).toEqual([4, 3])
   })
 
-  it('recovers from a conflict, so that later transactions are sent only once', async () => {
+  it('recovers from a conflict, so that later transactions are sent only once', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('recovers')
     const { nodes, maps } = await trio(world)
     world.sim.shapePath(nodes[0].endpoint, nodes[1].endpoint, { latency: 10 })

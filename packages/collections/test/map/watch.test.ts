@@ -56,7 +56,7 @@ describe('watch', () => {
     expect([two.at(-1)?.entries[0]?.value, map.get('a')]).toEqual([[1], [1]])
   })
 
-  it('continues after the last 4 096 writes, and resets for an older version or a slow reader', async () => {
+  it('continues after the last 4 096 writes, and resets for an older version or a slow reader', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('history')
     const map = await alone(world)
     const [slow, narrow] = [map.watch(), map.watch({ prefix: 'quiet' })]
@@ -74,7 +74,7 @@ describe('watch', () => {
   it.each([
     ['plain values', undefined],
     ['values with a codec', { encode: ({ blob }: { blob: Uint8Array }) => blob, decode: (blob: Uint8Array) => ({ blob }) }],
-  ])('keeps at most 8 MiB of %s, but gives a reader that keeps up a larger write', async (_, value) => {
+  ])('keeps at most 8 MiB of %s, but gives a reader that keeps up a larger write', { tags: ['slow'] }, async (_, value) => {
     await using world = new CollectionWorld('bytes')
     const map = (await world.node()).collections.writer(defineMap<string, { blob: Uint8Array }>('blobs', value && { value }))
     const versions: Version[] = []
@@ -89,7 +89,7 @@ describe('watch', () => {
     expect(await firstAfter(world, map, version)).toBe('reset') // overwritten values count too
   })
 
-  it('resets for a version of the parent lineage, whose index the child may have used for another write', async () => {
+  it('resets for a version of the parent lineage, whose index the child may have used for another write', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('parent')
     const nodes = await world.some(3)
     const maps = nodes.map(({ collections }) =>

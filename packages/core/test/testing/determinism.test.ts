@@ -89,7 +89,7 @@ async function campaign(seed: number): Promise<{ hash: string; events: number; l
 }
 
 describe('the same seed', () => {
-  it('gives the same trace twice under random faults', async () => {
+  it('gives the same trace twice under random faults', { tags: ['slow'] }, async () => {
     for (let seed = 0; seed < 5; seed++) {
       const [first, second] = [await campaign(seed), await campaign(seed)]
       expect(second.lines).toEqual(first.lines)
@@ -115,7 +115,7 @@ describe('the same seed', () => {
 })
 
 describe('after any faults', () => {
-  it('both sides agree on their connections, and everyone can be connected to everyone again (15 seeds)', async () => {
+  it('both sides agree on their connections, and everyone can be connected to everyone again (15 seeds)', { tags: ['slow'] }, async () => {
     for (let seed = 100; seed < 115; seed++) await campaign(seed)
   })
 })

@@ -66,7 +66,7 @@ describe('virtual time', () => {
     expect(error).toMatchObject({ code: 'ERR_TIMEOUT', message: expect.stringMatching(/within 5\.000 s.*virtual time is 5\.0/) })
   })
 
-  it('reports an endless loop at one instant', async () => {
+  it('reports an endless loop at one instant', { tags: ['slow'] }, async () => {
     await using world = simWorld({ seed: 1 })
     const spin = (): void => world.clock.turn(spin)
     spin()

@@ -103,7 +103,7 @@ const dials = fc.array(fc.record({ side: fc.constantFrom<SideName>('small', 'lar
 const orders = fc.array(fc.nat(50), { minLength: 1, maxLength: 60 })
 
 describe('the tie-break between connections', () => {
-  it('ends with one and the same connection at both sides, and hurts none that was verified', () => {
+  it('ends with one and the same connection at both sides, and hurts none that was verified', { tags: ['slow'] }, () => {
     fc.assert(
       fc.property(dials, orders, (plan, order) => {
         const world = new World()
@@ -122,7 +122,7 @@ describe('the tie-break between connections', () => {
     )
   })
 
-  it('recovers from connections that break at any time', () => {
+  it('recovers from connections that break at any time', { tags: ['slow'] }, () => {
     fc.assert(
       fc.property(dials, orders, fc.nat(20), (plan, order, breakAfter) => {
         const world = new World()

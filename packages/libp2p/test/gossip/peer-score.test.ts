@@ -28,7 +28,7 @@ test('it remembers as many peers as it may, the latest ones', () => {
   expect([peerScore.penalty('a', 0), peerScore.penalty('b', 0), peerScore.penalty('c', 0)]).toEqual([2, 0, 1])
 })
 
-test('a neighbour is not penalized for forwarding the messages of ten thousand nodes that start at once', () => {
+test('a neighbour is not penalized for forwarding the messages of ten thousand nodes that start at once', { tags: ['slow'] }, () => {
   const peerScore = createPeerScore(PEER_SCORE_LIMITS)
   for (let message = 0; message < 4 * 10_000; message++) expect(peerScore.allow('neighbour', 0)).toBe(true)
 })

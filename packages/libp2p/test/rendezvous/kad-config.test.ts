@@ -8,7 +8,7 @@ import { kadSettingsOf } from '../../src/rendezvous/kad/config.ts'
 const id = uniqueId('somewhere')
 const peer = { id: {} as never, multiaddrs: [multiaddr('/ip4/127.0.0.1/udp/1/quic-v1'), multiaddr('/ip4/8.8.8.8/udp/1/quic-v1')] }
 
-test('a private DHT has its own protocol, keeps local addresses and serves on request', async () => {
+test('a private DHT has its own protocol, keeps local addresses and serves on request', { tags: ['slow'] }, async () => {
   const settings = kadSettingsOf({ kind: 'private', bootstrap: ['/ip4/127.0.0.1/udp/1/quic-v1'], serve: true })
   expect(settings.kad).toMatchObject({ protocol: '/mosaik/kad/1.0.0', clientMode: false })
   expect((await loadKad(settings)).init.peerInfoMapper?.(peer).multiaddrs).toHaveLength(2)

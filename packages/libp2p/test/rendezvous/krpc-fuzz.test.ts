@@ -73,7 +73,7 @@ async function survives(mutations: readonly ((t: string) => Buffer)[]): Promise<
 
 const packet = (message: Value): Buffer => Buffer.from(bencode(message), 'latin1')
 
-it('survives every wrong type in every field of a response and of an error', async () => {
+it('survives every wrong type in every field of a response and of an error', { tags: ['slow'] }, async () => {
   const shapes = ENVELOPES.flatMap((envelope) =>
     WRONG.flatMap((wrong) => [
       ...INNER.map((field) => ({ ...envelope, r: { ...ITEM, [field]: wrong } })),

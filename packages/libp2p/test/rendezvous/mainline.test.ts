@@ -74,7 +74,7 @@ it('takes an empty or old slot, keeps its own, and takes another only when it is
     expect(chooseSlot(record(), [empty, { record: mine }], false, 0)).toEqual([{ record: mine }])
 })
 
-it('among 200 nodes that come and go within two hours, the slots always name one that is there', () => {
+it('among 200 nodes that come and go within two hours, the slots always name one that is there', { tags: ['slow'] }, () => {
   const prng = seededPrng(7)
   const [minute, life] = [60_000, 60 * 60_000]
   const born = (now: number): { readonly peer: PeerId; readonly end: number } => ({

@@ -33,7 +33,7 @@ const TEXTS = [
 ]
 const DATA = [Buffer.alloc(0), ...NAMES, ...TEXTS.map((text) => counted(`dnsaddr=${text}`))]
 
-it('survives malformed mDNS packets, reports only printable addresses, and still serves a peer', async () => {
+it('survives malformed mDNS packets, reports only printable addresses, and still serves a peer', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 1 })
   const prng = seededPrng(1)
   const logged: string[] = []

@@ -49,49 +49,53 @@ const PAYLOADS = [...PROTOCOLS, '/meshsub/1.2.0', '/libp2p/circuit/relay/0.2.0/s
   [...BODIES, Buffer.alloc(12, 255)].map((body) => Buffer.concat([line('/multistream/1.0.0'), line(protocol), body])),
 )
 
-it.each(['/tcp/0/tls', '/tcp/0'])('survives bad handshakes, certificates and frames at %s, and still serves a peer', async (suffix) => {
-  const prng = seededPrng(1)
-  const logged: string[] = []
-  await using server = await createEndpoint('fuzz', { listen: [`/ip4/${HOST}${suffix}`], logger: alarms(logged) })
-  server.handle('/echo/1.0', (stream) => void stream.readable.pipeTo(stream.writable).catch(() => {}))
-  const port = Number(splitAddress(server.addresses[0]!).address.split('/')[4])
-  const valid = await optionsOf(key)
-  const hello = await clientHello(valid)
+it.each(['/tcp/0/tls', '/tcp/0'])(
+  'survives bad handshakes, certificates and frames at %s, and still serves a peer',
+  { tags: ['slow'] },
+  async (suffix) => {
+    const prng = seededPrng(1)
+    const logged: string[] = []
+    await using server = await createEndpoint('fuzz', { listen: [`/ip4/${HOST}${suffix}`], logger: alarms(logged) })
+    server.handle('/echo/1.0', (stream) => void stream.readable.pipeTo(stream.writable).catch(() => {}))
+    const port = Number(splitAddress(server.addresses[0]!).address.split('/')[4])
+    const valid = await optionsOf(key)
+    const hello = await clientHello(valid)
 
-  for (let round = 0; round < 40; round++) {
-    const socket = connectPlain(port, HOST)
-    const bytes = pick(prng, [damaged(prng, hello), damaged(prng, hello.subarray(0, 120)), prng.bytes(40), Buffer.of(0x16)])
-    socket.write(bytes, () => (round % 3 === 0 ? socket.resetAndDestroy() : socket.end()))
-    await closed(socket)
-  }
+    for (let round = 0; round < 40; round++) {
+      const socket = connectPlain(port, HOST)
+      const bytes = pick(prng, [damaged(prng, hello), damaged(prng, hello.subarray(0, 120)), prng.bytes(40), Buffer.of(0x16)])
+      socket.write(bytes, () => (round % 3 === 0 ? socket.resetAndDestroy() : socket.end()))
+      await closed(socket)
+    }
 
-  const forged = (type: string, raw: Uint8Array, signature: Uint8Array): PrivateKey =>
-    ({ publicKey: { type, raw }, sign: () => signature }) as never
-  const strangers: ConnectionOptions[] = [{ rejectUnauthorized: false }, { ...valid, ALPNProtocols: ['h2'] }]
-  for (const type of ['RSA', 'Ed25519', 'secp256k1', 'ECDSA'])
-    for (const size of [0, 32, 33]) strangers.push(await optionsOf(forged(type, prng.bytes(size), prng.bytes(2 * size))))
-  for (const options of strangers) await closed(connect({ ...options, host: HOST, port }))
+    const forged = (type: string, raw: Uint8Array, signature: Uint8Array): PrivateKey =>
+      ({ publicKey: { type, raw }, sign: () => signature }) as never
+    const strangers: ConnectionOptions[] = [{ rejectUnauthorized: false }, { ...valid, ALPNProtocols: ['h2'] }]
+    for (const type of ['RSA', 'Ed25519', 'secp256k1', 'ECDSA'])
+      for (const size of [0, 32, 33]) strangers.push(await optionsOf(forged(type, prng.bytes(size), prng.bytes(2 * size))))
+    for (const options of strangers) await closed(connect({ ...options, host: HOST, port }))
 
-  for (let round = 0; round < 20; round++) {
-    const socket = connect({ ...valid, host: HOST, port }).setNoDelay()
-    const gone = closed(socket)
-    const frames = garbage(prng, PAYLOADS)
-    // The mark forces a response, so the server has opened the streams when the other frames arrive.
-    socket.write(Buffer.concat([...frames.slice(0, 3), frame(6, 0)]))
-    socket.once('data', () => socket.end(Buffer.concat(frames.slice(3))))
-    await gone
-  }
+    for (let round = 0; round < 20; round++) {
+      const socket = connect({ ...valid, host: HOST, port }).setNoDelay()
+      const gone = closed(socket)
+      const frames = garbage(prng, PAYLOADS)
+      // The mark forces a response, so the server has opened the streams when the other frames arrive.
+      socket.write(Buffer.concat([...frames.slice(0, 3), frame(6, 0)]))
+      socket.once('data', () => socket.end(Buffer.concat(frames.slice(3))))
+      await gone
+    }
 
-  await using client = await createEndpoint('fuzz', { listen: [] })
-  const stream = await client.open(
-    server.addresses.find((address) => address.includes('/tls'))!,
-    '/echo/1.0',
-  )
-  stream.send(Buffer.from('hello'))
-  stream.end()
-  expect(await new Response(stream.readable).text()).toBe('hello')
-  expect(logged).toEqual([])
-})
+    await using client = await createEndpoint('fuzz', { listen: [] })
+    const stream = await client.open(
+      server.addresses.find((address) => address.includes('/tls'))!,
+      '/echo/1.0',
+    )
+    stream.send(Buffer.from('hello'))
+    stream.end()
+    expect(await new Response(stream.readable).text()).toBe('hello')
+    expect(logged).toEqual([])
+  },
+)
 
 it('closes silent and trickling handshakes at the time limit, and frees their places', async () => {
   const log = { trace() {}, error() {} }

@@ -19,7 +19,7 @@ const ACTIONS: ((pipe: Pipe) => unknown)[] = [
 const VIOLATION =
   /^(?:(?:received )?a multiplexer frame of type|received data (?:on|for) stream|the peer sent (?:more data|a ping reply)|the credit for stream|stream \d+ ended twice|a credit frame has)/
 
-it('survives arbitrary frames, closes every stream exactly once, and leaves other connections intact', async () => {
+it('survives arbitrary frames, closes every stream exactly once, and leaves other connections intact', { tags: ['slow'] }, async () => {
   const prng = seededPrng(1)
   const outcomes = new Set<string>()
   for (let round = 0; round < 600; round++) {

@@ -43,22 +43,26 @@ function pour(pipe: Pipe, bytes: Uint8Array, size: number): void {
 }
 
 describe('streams over one connection', () => {
-  it.each([7, 1000, 16 * KIB, 1024 * KIB])('deliver everything in order, cut into pieces of %i bytes', async (pieces) => {
-    const { dialer, acceptor } = muxPair(pieces)
-    const sizes = [1, 100, 5000, 30 * KIB, 300 * KIB]
-    const sent = sizes.map((size, n) =>
-      Buffer.from(Uint8Array.from({ length: 400 * KIB }, (_, i) => (i * (n + 3) + (i >> 8)) & 0xff)).subarray(0, size * 7 + n),
-    )
-    for (const [n, bytes] of sent.entries()) pour(await dialer.mux.open(), bytes, sizes[n]!)
-    await until(() => acceptor.opened.length === sent.length)
-    const heard = acceptor.opened.map((pipe) => hear(pipe))
-    await until(() => heard.every(({ events }) => events.includes('end')))
-    for (const { bytes } of heard) expect(sent.some((each) => each.equals(bytes()))).toBe(true)
-    expect(new Set(heard.map(({ bytes }) => bytes().length)).size).toBe(sent.length)
-    for (const pipe of acceptor.opened) pipe.end()
-    await until(() => heard.every(({ events }) => events.at(-1) === 'closed'))
-    expect([dialer.failure, acceptor.failure]).toEqual([undefined, undefined])
-  })
+  it.each([7, 1000, 16 * KIB, 1024 * KIB])(
+    'deliver everything in order, cut into pieces of %i bytes',
+    { tags: ['slow'] },
+    async (pieces) => {
+      const { dialer, acceptor } = muxPair(pieces)
+      const sizes = [1, 100, 5000, 30 * KIB, 300 * KIB]
+      const sent = sizes.map((size, n) =>
+        Buffer.from(Uint8Array.from({ length: 400 * KIB }, (_, i) => (i * (n + 3) + (i >> 8)) & 0xff)).subarray(0, size * 7 + n),
+      )
+      for (const [n, bytes] of sent.entries()) pour(await dialer.mux.open(), bytes, sizes[n]!)
+      await until(() => acceptor.opened.length === sent.length)
+      const heard = acceptor.opened.map((pipe) => hear(pipe))
+      await until(() => heard.every(({ events }) => events.includes('end')))
+      for (const { bytes } of heard) expect(sent.some((each) => each.equals(bytes()))).toBe(true)
+      expect(new Set(heard.map(({ bytes }) => bytes().length)).size).toBe(sent.length)
+      for (const pipe of acceptor.opened) pipe.end()
+      await until(() => heard.every(({ events }) => events.at(-1) === 'closed'))
+      expect([dialer.failure, acceptor.failure]).toEqual([undefined, undefined])
+    },
+  )
 
   it('can be read after the peer has ended, and answered after this side has', async () => {
     const { dialer, acceptor } = muxPair()

@@ -66,24 +66,28 @@ it('a leader whose machine does not ask writes the time too, and a group in whic
 it.each([
   ['upgrade()', (group) => group.upgrade()],
   ['an hour', (_, clock) => sleep(clock, 3_610_000)],
-])('a member that needs release 0.9 holds the group back, and after it has left, %s raises the level', async (_, raise) => {
-  await using world = simWorld({ seed: 3 })
-  const play = async () => {
-    const first = await world.node('diary', { ...QUIET, groups: { compatibleWith: '0.9' } })
-    const second = await world.node('diary', { ...QUIET, bootstrap: first.local.addresses })
-    const [old, group] = [first, second].map((node) => join(node, true, { consensus: { minMembers: 2 } }))
-    await group.when.online()
-    await group.upgrade()
-    await old.upgrade()
-    expect(await hasTime(group)).toBe(false)
-    await first.close()
-    await sleep(world.clock, 60_000)
-    expect(await hasTime(group)).toBe(false)
-    await raise(group, world.clock)
-    expect(await hasTime(group)).toBe(true)
-  }
-  await world.run(play, { within: '2h' })
-})
+])(
+  'a member that needs release 0.9 holds the group back, and after it has left, %s raises the level',
+  { tags: ['slow'] },
+  async (_, raise) => {
+    await using world = simWorld({ seed: 3 })
+    const play = async () => {
+      const first = await world.node('diary', { ...QUIET, groups: { compatibleWith: '0.9' } })
+      const second = await world.node('diary', { ...QUIET, bootstrap: first.local.addresses })
+      const [old, group] = [first, second].map((node) => join(node, true, { consensus: { minMembers: 2 } }))
+      await group.when.online()
+      await group.upgrade()
+      await old.upgrade()
+      expect(await hasTime(group)).toBe(false)
+      await first.close()
+      await sleep(world.clock, 60_000)
+      expect(await hasTime(group)).toBe(false)
+      await raise(group, world.clock)
+      expect(await hasTime(group)).toBe(true)
+    }
+    await world.run(play, { within: '2h' })
+  },
+)
 
 function warnings() {
   const lines = []

@@ -19,25 +19,28 @@ async function service(scene, replicas = 3) {
 
 const times = (length, call) => Promise.all(Array.from({ length }, call))
 
-it.each(['follower', 'leader'])('a %s that is slow to apply is not ready until it has caught up, and its client leaves', (role) =>
-  stage(1, async (scene) => {
-    const { client, replica, others, serving } = await service(scene)
-    await replica.group.transferLeadership((role === 'leader' ? replica : others[0]).node.local.id)
-    replica.machine.applyMs = 10
-    await times(3_000, () => others[0].group.execute(1))
-    await scene.pass(9_000)
-    expect(replica.node.isReady).toBe(true)
-    await scene.pass(4_500)
-    expect(replica.node.whyNotReady()).toEqual([expect.stringContaining('applies them more slowly')])
-    expect((await client.query(0, { timeout: '3s' })).result).toBe(3_000)
-    await scene.pass(500)
-    expect(serving()).not.toContain(replica)
-    await replica.node.ready()
-    expect(replica.machine.total).toBe(3_000)
-  }),
+it.each(['follower', 'leader'])(
+  'a %s that is slow to apply is not ready until it has caught up, and its client leaves',
+  { tags: ['slow'] },
+  (role) =>
+    stage(1, async (scene) => {
+      const { client, replica, others, serving } = await service(scene)
+      await replica.group.transferLeadership((role === 'leader' ? replica : others[0]).node.local.id)
+      replica.machine.applyMs = 10
+      await times(3_000, () => others[0].group.execute(1))
+      await scene.pass(9_000)
+      expect(replica.node.isReady).toBe(true)
+      await scene.pass(4_500)
+      expect(replica.node.whyNotReady()).toEqual([expect.stringContaining('applies them more slowly')])
+      expect((await client.query(0, { timeout: '3s' })).result).toBe(3_000)
+      await scene.pass(500)
+      expect(serving()).not.toContain(replica)
+      await replica.node.ready()
+      expect(replica.machine.total).toBe(3_000)
+    }),
 )
 
-it('members that are all slow to apply stay ready', () =>
+it('members that are all slow to apply stay ready', { tags: ['slow'] }, () =>
   stage(2, async (scene) => {
     const { members, replica } = await service(scene)
     for (const [i, { machine }] of members.entries()) machine.applyMs = 10 + i
@@ -47,7 +50,8 @@ it('members that are all slow to apply stay ready', () =>
       await scene.pass(250)
     }
     await writes
-  }))
+  }),
+)
 
 it.each(['a client', 'many clients', 'the leader'])('a burst of queries from %s delays no write, and causes no election', (source) =>
   stage(3, async (scene) => {

@@ -50,7 +50,7 @@ it('a member logs its leader, its voters and its readiness, each when it changes
     expect(ofGroups(survivor.lines.info).filter((line) => line.includes('not ready'))).toEqual([])
   }))
 
-it('a failover of many groups logs a few lines, and counts the others', () =>
+it('a failover of many groups logs a few lines, and counts the others', { tags: ['slow'] }, () =>
   stage(2, async (scene) => {
     const [lost, survivor] = await service(scene, 60)
     await Promise.all(lost.groups.map((group) => group.transferLeadership(lost.id)))
@@ -66,4 +66,5 @@ it('a failover of many groups logs a few lines, and counts the others', () =>
       expect.stringContaining('50 more changes to not ready, 50 more changes of a leader, 50 more changes to ready'),
     )
     expect(info.length + warn.length + error.length).toBeLessThan(60)
-  }))
+  }),
+)

@@ -230,7 +230,7 @@ describe('criteria', () => {
 })
 
 describe('coming back', () => {
-  it('follows the backoff exactly: initial, factor, max, no jitter', () =>
+  it('follows the backoff exactly: initial, factor, max, no jitter', { tags: ['slow'] }, () =>
     stage(40, async ({ world, nodes, pass }) => {
       const [a, b, c] = await nodes(3)
       const producer = a!.streams.produce(Ticks, { maxConsumers: 1 })
@@ -249,7 +249,8 @@ describe('coming back', () => {
       void first.close()
       await late.when.subscribed()
       expect(producer.consumers.length).toBe(1)
-    }))
+    }),
+  )
 
   it('giving up waits for a sign of life, and takes it', () =>
     stage(41, async ({ nodes, pass }) => {

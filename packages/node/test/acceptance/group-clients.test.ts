@@ -111,7 +111,7 @@ it('a client without a replica is not ready, and its metrics say so', () =>
     expect(online()).toBe('1')
   }))
 
-it('a check is final, although the next replica has a stricter schema and refuses the resent command', () =>
+it('a check is final, although the next replica has a stricter schema and refuses the resent command', { tags: ['slow'] }, () =>
   stage(6, async (scene) => {
     let isStrict = false
     const command = z.string().refine(() => !isStrict)
@@ -131,9 +131,10 @@ it('a check is final, although the next replica has a stricter schema and refuse
     heal()
     await scene.pass(20_000)
     expect((await client.query('all')).result).toEqual(['first'])
-  }))
+  }),
+)
 
-it("a merge resubmits a client's commands, although it has already written in the lineage that continues", () =>
+it("a merge resubmits a client's commands, although it has already written in the lineage that continues", { tags: ['slow'] }, () =>
   stage(8, async (scene) => {
     const options = { replicas: undefined, consensus: 'fast', resubmit: true }
     const { nodes, groups, node, client, replica } = await service(scene, options)
@@ -155,7 +156,8 @@ it("a merge resubmits a client's commands, although it has already written in th
     scene.world.heal()
     await scene.pass(30_000)
     expect((await groups[0].query('all')).result).toEqual(['a', 'b', 'in the parent', 'in the child'])
-  }))
+  }),
+)
 
 it('a client is served only while it has a valid ticket', () =>
   stage(7, async (scene) => {
@@ -224,7 +226,7 @@ it.each(['before', 'after'])('a client that joins %s the only member, on its nod
 it.each([
   [['lost', 'too'], true],
   [['x'.repeat(2 ** 20), 'lost', 'too'], false],
-])('a client hears which of its commands a merge has discarded (%#)', (commands, complete) =>
+])('a client hears which of its commands a merge has discarded (%#)', { tags: ['slow'] }, (commands, complete) =>
   stage(8, async (scene) => {
     const { nodes, groups, node, client, replica } = await service(scene, { replicas: undefined, consensus: 'fast' })
     const events = Array.fromAsync(client.events())

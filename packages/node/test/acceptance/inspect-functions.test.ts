@@ -64,7 +64,7 @@ test.each([true, false])('a report holds nothing of a call itself; names shown: 
   expect(JSON.stringify(report).includes('quote')).toBe(names)
 })
 
-test('a node with 4 096 functions reports the busiest, with rates', async () => {
+test('a node with 4 096 functions reports the busiest, with rates', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 'many' })
   const [server, client] = await pair(world)
   const all = Array.from({ length: 4_096 }, (_, i) => defineFunction(`function-${i}`))

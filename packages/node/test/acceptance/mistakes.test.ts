@@ -189,7 +189,7 @@ it('a lone member warns once, and says why it starts no group', async () => {
   })
 })
 
-it('a call during a clean close succeeds, or rejects with ERR_CLOSED', async () => {
+it('a call during a clean close succeeds, or rejects with ERR_CLOSED', { tags: ['slow'] }, async () => {
   await stage('closing', async ({ nodes, pass }) => {
     const networks = await nodes(3)
     const groups = networks.map((each) => each.groups.join({ key: groupKey('x'), machine, replicas: 3 }))

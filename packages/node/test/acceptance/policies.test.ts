@@ -59,7 +59,7 @@ const USES: Record<string, (a: Side, b: Side) => () => boolean> = {
 }
 
 describe.each([0, 1] as const)('side %i', (side) => {
-  it.each(Object.keys(USES))('of a %s applies a new policy within a second, and checks a changed ticket', (use) =>
+  it.each(Object.keys(USES))('of a %s applies a new policy within a second, and checks a changed ticket', { tags: ['slow'] }, (use) =>
     stage(`${use} ${side}`, async (scene) => {
       const sides = await pair(scene)
       const [{ requireTicket }, { node: other }] = [sides[side], sides[1 - side]!]
@@ -114,7 +114,7 @@ describe.each([0, 1] as const)('side %i', (side) => {
     }))
 })
 
-it.each([1, 2, 3])('a refused node is not ready, and says who refuses whom and why (seed %i)', (seed) =>
+it.each([1, 2, 3])('a refused node is not ready, and says who refuses whom and why (seed %i)', { tags: ['slow'] }, (seed) =>
   stage(seed, async ({ node, pass }) => {
     const open = async (key: JwtKey, accepted: JwtKey, client = false) => {
       const lines: string[] = []

@@ -70,7 +70,7 @@ const NEEDS: Record<string, (needy: Network, peer: Network) => unknown> = {
 }
 
 describe('a node that cannot connect to a live peer', () => {
-  it.each(Object.keys(NEEDS))('warns once of a %s, and counts it until they connect', (need) =>
+  it.each(Object.keys(NEEDS))('warns once of a %s, and counts it until they connect', { tags: ['slow'] }, (need) =>
     inMarket(async ({ world, start, pass, warningsOf, countOf }) => {
       const [needy, peer] = [await start(), await start()]
       const heal = world.partition(needy, peer)
@@ -91,7 +91,7 @@ describe('a node that cannot connect to a live peer', () => {
     }),
   )
 
-  it('warns of a voter, although both reach the leader', () =>
+  it('warns of a voter, although both reach the leader', { tags: ['slow'] }, () =>
     inMarket(async ({ world, start, pass, warningsOf }) => {
       const nodes = [await start(), await start(), await start()]
       const groups = nodes.map(({ groups }) => groups.join({ key: groupKey('x'), machine: machine(), replicas: 3 }))
@@ -102,9 +102,10 @@ describe('a node that cannot connect to a live peer', () => {
       await pass(70)
       expect(warningsOf(one!)).toEqual([expect.stringMatching(`${other!.local.id}.*voters`)])
       expect(warningsOf(nodes.find((_, i) => groups[i]!.isLeader)!)).toEqual([])
-    }))
+    }),
+  )
 
-  it('names ten peers, and counts all', () =>
+  it('names ten peers, and counts all', { tags: ['slow'] }, () =>
     inMarket(async ({ world, start, pass, warningsOf, countOf }) => {
       const needy = await start()
       const peers: Network[] = []
@@ -116,7 +117,8 @@ describe('a node that cannot connect to a live peer', () => {
       await pass(150)
       expect([warningsOf(needy).length, countOf(needy)]).toEqual([11, 14])
       expect(warningsOf(needy).at(-1)).toContain('more than 10')
-    }))
+    }),
+  )
 })
 
 describe('a node does not warn', () => {
@@ -173,7 +175,7 @@ async function strangers({ start, pass }: Market, options?: SimNodeOptions): Pro
   return [first, others.find(({ local }) => !first.discovery.endpoint.connections.value.has(local.id))!]
 }
 
-it('a producer dials the consumer that cannot dial it, although they are not neighbours', () =>
+it('a producer dials the consumer that cannot dial it, although they are not neighbours', { tags: ['slow'] }, () =>
   inMarket(async (market) => {
     const { pass, warningsOf } = market
     const [needy, peer] = await strangers(market)
@@ -185,9 +187,10 @@ it('a producer dials the consumer that cannot dial it, although they are not nei
     expect(await consumer.receive()).toBe('tea')
     await pass(60)
     expect([warningsOf(needy), needy.discovery.me.askedToDial, producer.consumers.length]).toEqual([[], undefined, 1])
-  }))
+  }),
+)
 
-it('a node warns of a peer only when that has renewed its entry', () =>
+it('a node warns of a peer only when that has renewed its entry', { tags: ['slow'] }, () =>
   inMarket(async (market) => {
     const { world, pass, warningsOf } = market
     const [needy, peer] = await strangers(market, { discovery: { announceInterval: '40s', announceJitter: 0, purgeAfter: '10m' } })
@@ -199,4 +202,5 @@ it('a node warns of a peer only when that has renewed its entry', () =>
     expect([peer.discovery.me.updatedAt, warningsOf(needy)]).toEqual([updatedAt, []])
     await pass(300)
     expect(warningsOf(needy)).toHaveLength(1)
-  }))
+  }),
+)

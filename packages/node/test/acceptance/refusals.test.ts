@@ -54,6 +54,7 @@ describe.each(Object.keys(USES))('a %s', (use) => {
   ]
   it.each([[0], [1], [0, 1]].flatMap((early) => times.map((time) => ({ early, ...time }))))(
     'connects when the tickets of sides $early become valid after $validIn ms',
+    { tags: ['slow'] },
     ({ early, validIn, within }) =>
       stage(use, async (scene) => {
         const { lines, logger } = recorder()
@@ -86,7 +87,7 @@ describe('nodes that cannot join a running group', () => {
     ['they refuse it', OLD, [OLD, NEW], [NEW]],
     ['it refuses them', OLD, [OLD], [OLD, NEW]],
     ['both refuse', OLD, [OLD], [NEW]],
-  ])('do not start it again if %s', (name, key, ofOld, ofNew) =>
+  ])('do not start it again if %s', { tags: ['slow'] }, (name, key, ofOld, ofNew) =>
     stage(name, async (scene) => {
       const old = await members(scene, 3, key, ofOld)
       await Promise.all(old.map(({ node }) => node.ready()))
@@ -102,7 +103,7 @@ describe('nodes that cannot join a running group', () => {
     }),
   )
 
-  it('delay a first start only while they are as many as the quorum', () =>
+  it('delay a first start only while they are as many as the quorum', { tags: ['slow'] }, () =>
     stage('strangers', async (scene) => {
       const strangers = await members(scene, 2, NEW, [NEW], { replicas: 2 })
       await Promise.all(strangers.map(({ node }) => node.ready()))
@@ -112,9 +113,10 @@ describe('nodes that cannot join a running group', () => {
       await strangers[1].node.close()
       await scene.pass(10_000)
       expect(own.every(({ node }) => node.isReady)).toBe(true)
-    }))
+    }),
+  )
 
-  it('do not make its leader hand over to a member that still admits them', () =>
+  it('do not make its leader hand over to a member that still admits them', { tags: ['slow'] }, () =>
     stage('withdrawn', async (scene) => {
       const voters = await members(scene, 3, NEW, [OLD, NEW])
       const [withdrawn] = await members(scene, 1, OLD, [OLD, NEW], { preference: 'observer' })
@@ -123,7 +125,8 @@ describe('nodes that cannot join a running group', () => {
       leader.requireTicket.update({ keys: [NEW] })
       await scene.pass(400_000)
       expect([leader.group.isLeader, withdrawn.group.leader]).toEqual([true, undefined])
-    }))
+    }),
+  )
 })
 
 describe('a first start beside a refused node', () => {
@@ -140,7 +143,7 @@ describe('a first start beside a refused node', () => {
       [ticket, 'writer', 0],
       [ticket, 'writer', 60_000],
     ]),
-  )('takes no longer if the ticket is %s, for a %s that is %i ms early', (ticket, role, lead) =>
+  )('takes no longer if the ticket is %s, for a %s that is %i ms early', { tags: ['slow'] }, (ticket, role, lead) =>
     stage(ticket, async (scene) => {
       const [stranger, ...own] = await scene.nodes(3, { logger: false })
       TICKETS[ticket](stranger)

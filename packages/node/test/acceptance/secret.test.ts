@@ -10,7 +10,7 @@ const Stock = defineMap<string, number>('stock')
 const logger = { ...silentLogger }
 const warningsOf = (network: Network) => network.discovery.endpoint.warnings!()
 
-it('rolling releases close a network and rotate its secret without losing state', async () => {
+it('rolling releases close a network and rotate its secret without losing state', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 1 })
   await world.run(async () => {
     const replicas: Network[] = []

@@ -41,7 +41,7 @@ it('lists a script at its replica while it runs, and leaves no trace of it elsew
   expect(bystander.discovery.feed(exported)).toBe(true) // a stored departure would refuse it
 })
 
-it('lists a client everywhere after three seconds, without a gap at its replica', async () => {
+it('lists a client everywhere after three seconds, without a gap at its replica', { tags: ['slow'] }, async () => {
   const { world, replica, bystander, start } = await service()
   const [client, quiet] = [await start(), await start({ announceAfter: '60m' })]
   const gone = replica.discovery.catalog.until((catalog) => !catalog.has(client.local.id)).then(() => world.now)

@@ -11,7 +11,7 @@ function valuesOf({ network }, name, metric) {
   )
 }
 
-it('replicas report collections that they never open, and clients only their copies', () =>
+it('replicas report collections that they never open, and clients only their copies', { tags: ['slow'] }, () =>
   inDeployment(async (shop) => {
     await shop.order()
     await shop.world.run('2s')
@@ -35,9 +35,10 @@ it('replicas report collections that they never open, and clients only their cop
       [[0], [1], []],
       [[], [1], [1]],
     ])
-  }))
+  }),
+)
 
-it('beyond the limit of measured collections, waiting jobs and cursors take the places of idle ones', () =>
+it('beyond the limit of measured collections, waiting jobs and cursors take the places of idle ones', { tags: ['slow'] }, () =>
   inDeployment(async ({ world, web: [{ db }], replicas: [leader] }) => {
     const idle = Array.from({ length: 100 }, (_, i) => [
       db.writer(defineMap(`map ${i}`), { copy: false }).insert(0, 0),
@@ -49,4 +50,5 @@ it('beyond the limit of measured collections, waiting jobs and cursors take the 
     await world.run('1s')
     expect([valuesOf(leader, 'late', 'jobs_size'), valuesOf(leader, 'audit', 'topic_lag')]).toEqual([[1], [0]])
     expect(leader.network.metrics.text().match(/^mosaik_collections_bytes/gm)).toHaveLength(200)
-  }))
+  }),
+)

@@ -47,7 +47,7 @@ it('a distant reader on disk gets every write of the member in memory that is cl
   expect(restored.length).toBe(21)
 })
 
-it('two members without a leader that are closed together hand the state to the one that stays', async () => {
+it('two members without a leader that are closed together hand the state to the one that stays', { tags: ['slow'] }, async () => {
   await using system = deployment()
   const { world, start, fill } = system
   const leader = await start()
@@ -68,7 +68,7 @@ it('two members without a leader that are closed together hand the state to the 
   expect(staying.length).toBe(10)
 })
 
-it("a reader's dead connection to an earlier incarnation does not let voters on disk give each other up", async () => {
+it("a reader's dead connection to an earlier incarnation does not let voters on disk give each other up", { tags: ['slow'] }, async () => {
   await using system = deployment()
   const { world, start, onDisk, fill } = system
   const [first, lost, reader] = [await start(), await start(), await start()]
@@ -91,7 +91,7 @@ it("a reader's dead connection to an earlier incarnation does not let voters on 
   expect(writes.map(({ status }) => status)).toEqual(['rejected', 'rejected'])
 })
 
-it('quorum writers in two lineages get a leader, although a reader of the shorter one is nearer', async () => {
+it('quorum writers in two lineages get a leader, although a reader of the shorter one is nearer', { tags: ['slow'] }, async () => {
   await using system = deployment()
   const { world, start, onDisk, fill } = system
   const [long, short, reader] = [await start(), await start(), await start()]
@@ -130,7 +130,7 @@ it('a voter on disk that returns as a reader does not keep the group offline', a
   expect(lines.length).toBe(2)
 })
 
-it('a member that fetches another lineage gets online although a leaver hands it a snapshot meanwhile', async () => {
+it('a member that fetches another lineage gets online although a leaver hands it a snapshot meanwhile', { tags: ['slow'] }, async () => {
   await using system = deployment()
   const { world, start, fill } = system
   const options = { retention: { entries: 4, bytes: 65_536, resubmitBytes: 0 } }

@@ -55,25 +55,29 @@ it('createNetwork ignores MOSAIK_QUORUM if it is given the option', async () => 
   await expect(createNetwork('quorum', { listen: [], quorum: 0 })).rejects.toThrow(/^quorum is 0; /)
 })
 
-it('of a collection that is cut in two, only the side with quorum writers takes writes; readers do not count', async () => {
-  await using world = simWorld({ seed: 1 })
-  const Seats = defineMap<string, string>('seats', undefined, { consensus: 'fast' })
-  const ann = await world.node('quorum', { quorum: 2 })
-  const join = () => world.node('quorum', { quorum: 2, discovery: { bootstrap: ann.local.addresses } })
-  const [bob, eve, screen] = [await join(), await join(), await join()]
-  const [cutOff, connected] = [ann.collections.writer(Seats), bob.collections.writer(Seats)]
-  eve.collections.writer(Seats)
-  const reader = screen.collections.reader(Seats)
-  await world.run(cutOff.insert('1a', 'ann'))
-  await world.run('5s')
+it(
+  'of a collection that is cut in two, only the side with quorum writers takes writes; readers do not count',
+  { tags: ['slow'] },
+  async () => {
+    await using world = simWorld({ seed: 1 })
+    const Seats = defineMap<string, string>('seats', undefined, { consensus: 'fast' })
+    const ann = await world.node('quorum', { quorum: 2 })
+    const join = () => world.node('quorum', { quorum: 2, discovery: { bootstrap: ann.local.addresses } })
+    const [bob, eve, screen] = [await join(), await join(), await join()]
+    const [cutOff, connected] = [ann.collections.writer(Seats), bob.collections.writer(Seats)]
+    eve.collections.writer(Seats)
+    const reader = screen.collections.reader(Seats)
+    await world.run(cutOff.insert('1a', 'ann'))
+    await world.run('5s')
 
-  world.partition([ann, screen])
-  await world.run('12s') // twice the recoveryTimeout
-  await world.run(connected.insert('1b', 'bob'))
-  await world.run(expect(cutOff.insert('1b', 'ann', { timeout: '1s' })).rejects.toThrow('1 of 2 members (quorum)'))
-  expect([cutOff.isOnline, reader.isOnline]).toEqual([false, false])
+    world.partition([ann, screen])
+    await world.run('12s') // twice the recoveryTimeout
+    await world.run(connected.insert('1b', 'bob'))
+    await world.run(expect(cutOff.insert('1b', 'ann', { timeout: '1s' })).rejects.toThrow('1 of 2 members (quorum)'))
+    expect([cutOff.isOnline, reader.isOnline]).toEqual([false, false])
 
-  world.heal()
-  await world.run(Promise.all([cutOff.when.online(), reader.when.online()]))
-  for (const seats of [cutOff, connected, reader]) expect([seats.get('1a'), seats.get('1b')]).toEqual(['ann', 'bob'])
-})
+    world.heal()
+    await world.run(Promise.all([cutOff.when.online(), reader.when.online()]))
+    for (const seats of [cutOff, connected, reader]) expect([seats.get('1a'), seats.get('1b')]).toEqual(['ann', 'bob'])
+  },
+)

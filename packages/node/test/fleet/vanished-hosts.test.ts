@@ -27,7 +27,7 @@ it.each([
   ['idle', 0, 1_100],
   ['idle', 1, 1_100],
   ['idle', 2, 1_100],
-])('%s clients write again soon after the host of replica %d has vanished', (load, index, withinMs) =>
+])('%s clients write again soon after the host of replica %d has vanished', { tags: ['slow'] }, (load, index, withinMs) =>
   inDeployment(async (shop) => {
     const replicas = await nearby(shop)
     if (load === 'busy') await keepBusy(shop)
@@ -36,7 +36,7 @@ it.each([
   }),
 )
 
-it('a leader stays while it is blocked or one follower cannot hear it, and goes when none can', () =>
+it('a leader stays while it is blocked or one follower cannot hear it, and goes when none can', { tags: ['slow'] }, () =>
   inDeployment(async (shop) => {
     const { world } = shop
     const [leader, follower] = await nearby(shop)
@@ -57,9 +57,10 @@ it('a leader stays while it is blocked or one follower cannot hear it, and goes 
 
     world.partition(leader.endpoint, undefined, { oneWay: true })
     expect(await pauseOfWrites(shop)).toBeLessThan(1_100)
-  }))
+  }),
+)
 
-it('the followers of an idle leader wait for a block of 1.5 s, wherever it falls between two heartbeats', () =>
+it('the followers of an idle leader wait for a block of 1.5 s, wherever it falls between two heartbeats', { tags: ['slow'] }, () =>
   inDeployment(async (shop) => {
     const { world } = shop
     const [leader, ...followers] = (await nearby(shop)).sort((a, b) => (a.endpoint.id < b.endpoint.id ? -1 : 1))
@@ -72,9 +73,10 @@ it('the followers of an idle leader wait for a block of 1.5 s, wherever it falls
       for (const { db } of followers) expect(db.group.leader).toBe(leader.endpoint.id)
       world.resume(leader.endpoint)
     }
-  }))
+  }),
+)
 
-it.each([450, 600, 800])('an idle leader stays when the latency of all links jumps to %d ms', (latency) =>
+it.each([450, 600, 800])('an idle leader stays when the latency of all links jumps to %d ms', { tags: ['slow'] }, (latency) =>
   inDeployment(async (shop) => {
     const { world } = shop
     const replicas = await nearby(shop)
@@ -94,17 +96,20 @@ it.each([450, 600, 800])('an idle leader stays when the latency of all links jum
 it.each([
   [1, 1_100],
   [2, 1_100],
-])('with %d upgraded followers, a vanished leader of the previous release is replaced within %d ms', (upgraded, withinMs) =>
-  inDeployment(
-    async (shop) => {
-      shop.library = current
-      await shop.roll(shop.replicas.slice(1, 1 + upgraded))
-      const [leader, , { db }] = await nearby(shop)
-      const began = shop.world.now
-      shop.kill(leader)
-      await db.writer(current.defineMap<string, string>('orders')).set('a', '')
-      expect(shop.world.now - began).toBeLessThan(withinMs)
-    },
-    { library: released },
-  ),
+])(
+  'with %d upgraded followers, a vanished leader of the previous release is replaced within %d ms',
+  { tags: ['slow'] },
+  (upgraded, withinMs) =>
+    inDeployment(
+      async (shop) => {
+        shop.library = current
+        await shop.roll(shop.replicas.slice(1, 1 + upgraded))
+        const [leader, , { db }] = await nearby(shop)
+        const began = shop.world.now
+        shop.kill(leader)
+        await db.writer(current.defineMap<string, string>('orders')).set('a', '')
+        expect(shop.world.now - began).toBeLessThan(withinMs)
+      },
+      { library: released },
+    ),
 )

@@ -118,7 +118,7 @@ async function blockable() {
   return { world, node, clock, block: (ms: number) => (blocked += ms) }
 }
 
-it.each(Object.entries(CASES))('timers run during %s', async (_, play) => {
+it.each(Object.entries(CASES))('timers run during %s', { tags: ['slow'] }, async (_, play) => {
   const { world, node, clock, block } = await blockable()
   const streaks: number[] = []
   let streak = 0

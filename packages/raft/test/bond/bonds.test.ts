@@ -3,7 +3,7 @@ import { BOND_PROTOCOL } from '../../src/bond/wire/protocol.ts'
 import { BondWorld, bytesOf, frames, metric } from './support/world.ts'
 import type { Node, TestGroup } from './support/world.ts'
 
-test.each([1, 2, 3, 4, 5, 6])('members find each other, say hello once, and talk; seed %i', async (seed) => {
+test.each([1, 2, 3, 4, 5, 6])('members find each other, say hello once, and talk; seed %i', { tags: ['slow'] }, async (seed) => {
   await using world = new BondWorld(seed)
   const nodes = await world.network(4)
   const groups = nodes.map((node) => world.join(node, 'one'))

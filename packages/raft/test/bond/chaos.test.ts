@@ -84,7 +84,7 @@ function isOrderly({ happened }: TestGroup): boolean {
 
 test.each(Array.from({ length: Number(process.env['CHAOS_SEEDS'] ?? sized(3, 8)) }, (_, i) => i))(
   'faults come and go, and everyone is bonded again; seed %i',
-  { timeout: 60_000 * TIME_FACTOR },
+  { tags: ['slow'], timeout: 60_000 * TIME_FACTOR },
   async (seed) => {
     const chaos = new Chaos(seed)
     await using world = chaos.world

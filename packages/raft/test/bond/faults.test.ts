@@ -97,7 +97,7 @@ describe.each(['a', 'b'] as const)('%s sends over a link that queues for longer 
   })
 })
 
-test.each(sized([1], [1, 2, 3, 4]))('a partition and its end, seed %i', async (seed) => {
+test.each(sized([1], [1, 2, 3, 4]))('a partition and its end, seed %i', { tags: ['slow'] }, async (seed) => {
   await using world = new BondWorld(`partition ${seed}`)
   const nodes = await world.network(4)
   const groups = nodes.map((node) => world.join(node, 'g'))
@@ -142,7 +142,7 @@ test.each(['a', 'b'] as const)(
   },
 )
 
-test('one group floods: others get through, memory is bounded, dropped frames are reported', async () => {
+test('one group floods: others get through, memory is bounded, dropped frames are reported', { tags: ['slow'] }, async () => {
   await using s = await bonded('flood', { bandwidth: 1_000_000 })
   const [quiet, quietToo] = [s.world.join(s.a.node, 'quiet'), s.world.join(s.b.node, 'quiet')]
   await s.world.meshed([quiet, quietToo])

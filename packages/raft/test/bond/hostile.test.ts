@@ -230,7 +230,7 @@ test('a peer that sends requests and never reads is disconnected', async () => {
   undisturbed(s)
 })
 
-test('strangers that prove nothing cannot fill a node with bonds', async () => {
+test('strangers that prove nothing cannot fill a node with bonds', { tags: ['slow'] }, async () => {
   await using s = await scene('crowd')
   const crowd: RawPeer[] = []
   for (let i = 0; i < 260; i++) {

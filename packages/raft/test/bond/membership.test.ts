@@ -61,7 +61,7 @@ test.each([true, false])(
   },
 )
 
-test('observers are bonded with members only, and with everyone when they become one', async () => {
+test('observers are bonded with members only, and with everyone when they become one', { tags: ['slow'] }, async () => {
   await using world = new BondWorld('observers')
   const nodes = await world.network(4)
   const groups = nodes.map((node, i) => world.join(node, 'g', { observer: i >= 2 }))

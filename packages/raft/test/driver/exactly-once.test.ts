@@ -56,6 +56,7 @@ async function rest(cluster: Callers, ms: number): Promise<void> {
 
 test.each(Array.from({ length: sized(6, 24) }, (_, i) => i))(
   'whatever is late, lost or sent twice, a command is applied as often as its caller is told: seed %i',
+  { tags: ['slow'] },
   async (seed) => {
     const group = groupOf(`once ${seed}`, VOTERS, { limits: LIMITS })
     const { cluster, prng } = group
@@ -92,6 +93,7 @@ test.each([
   { how: 'by a snapshot of 0.5', limits: LIMITS, fate: 'ERR_UNKNOWN', isOld: true },
 ])(
   'a member that was away while its session was opened, used and forgotten learns of it $how, and sends nothing again',
+  { tags: ['slow'] },
   async ({ limits, fate, isOld }) => {
     const group = groupOf('away', VOTERS, { limits })
     const { cluster } = group
@@ -120,6 +122,7 @@ test.each([
 
 test.each([0, MAX_SESSIONS])(
   'a first call that a new leader and a snapshot overtake is applied, after %i older sessions',
+  { tags: ['slow'] },
   async (older) => {
     const group = groupOf('overtaken', VOTERS, { limits: LIMITS })
     const { cluster } = group

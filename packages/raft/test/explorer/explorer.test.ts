@@ -16,11 +16,15 @@ const SHORT = [
   'replicas: an empty group meets a survivor',
 ]
 
-test.for(SHORT)('%s: no order of messages and no fault breaks a rule', { timeout: 20_000 * TIME_FACTOR }, async (name, { annotate }) => {
-  const scene = sceneOf(name)
-  const { finding, complete, states } = new Explorer(scene, { faults: 1, states: 100_000, seed: '1' }).run()
-  await annotate(`${states} states`)
-  expect(finding && [finding.problem, ...storyOf(scene.members, finding.trace)]).toBeUndefined()
-  expect(complete).toBe(1)
-  expect(states).toBeGreaterThan(100)
-})
+test.for(SHORT)(
+  '%s: no order of messages and no fault breaks a rule',
+  { tags: ['slow'], timeout: 20_000 * TIME_FACTOR },
+  async (name, { annotate }) => {
+    const scene = sceneOf(name)
+    const { finding, complete, states } = new Explorer(scene, { faults: 1, states: 100_000, seed: '1' }).run()
+    await annotate(`${states} states`)
+    expect(finding && [finding.problem, ...storyOf(scene.members, finding.trace)]).toBeUndefined()
+    expect(complete).toBe(1)
+    expect(states).toBeGreaterThan(100)
+  },
+)

@@ -13,7 +13,7 @@ async function find(scene: string): Promise<string | undefined> {
   return new Explorer(sceneOf(scene), { faults: 1, states: 1_000, seed: '1' }).run().finding?.problem
 }
 
-test.for(UNDOINGS)('finds $fault again when the old rule is put back', async ({ scene, module, rules }) => {
+test.for(UNDOINGS)('finds $fault again when the old rule is put back', { tags: ['slow'] }, async ({ scene, module, rules }) => {
   expect(await find(scene)).toBeUndefined()
   const path = `../../src/logic/${module}.ts`
   vi.doMock(path, async (present) => {

@@ -41,7 +41,7 @@ it.each([
   ['durable', [0]],
   ['durable', [1]],
   ['memory', [2]],
-])('a new group (%s) has the state and the rules of a backup that the members %j are given', async (storage, given) => {
+])('a new group (%s) has the state and the rules of a backup that the members %j are given', { tags: ['slow'] }, async (storage, given) => {
   await using cluster = await simGroup({ ...NEW, storage, replicas: 3, retention: { entries: 8 } })
   for (const i of [0, 1, 2]) await cluster.add(given.includes(i) ? { restore: i === 0 ? gzipSync(restore) : restore } : {})
   const first = await cluster.run(Promise.all(cluster.members.map(({ group }) => group.execute('b'))))
@@ -90,22 +90,26 @@ it.each([true, false])('a restored lineage merges with one that began apart (fro
 
 const MOMENTS = Array.from({ length: sized(6, 60) }, (_, i) => i * sized(4, 1))
 
-it.each(MOMENTS)('the restore survives a crash of any member, %i ms after the founder has installed the backup', async (ms) => {
-  for (const victim of ['founder', 'other']) {
-    const installed = Promise.withResolvers()
-    const watched = (own = machine()) => ({ ...own, install: (state) => installed.resolve(own.install(state)) })
-    await using cluster = await simGroup({ ...NEW, machine: watched, seed: ms, storage: 'durable', replicas: 3, restore })
-    for (let i = 0; i < 3; i++) await cluster.add()
-    await cluster.run(installed.promise)
-    const member = cluster.members.find((each) => (each.machine.query() === 'a1') === (victim === 'founder'))
-    await cluster.pass(ms)
-    cluster.crash(member)
-    await cluster.pass('2s')
-    await cluster.restart(member)
-    await cluster.run(member.group.execute('b'))
-    expect((await cluster.converged()).machine.query()).toBe('a1 b1')
-  }
-})
+it.each(MOMENTS)(
+  'the restore survives a crash of any member, %i ms after the founder has installed the backup',
+  { tags: ['slow'] },
+  async (ms) => {
+    for (const victim of ['founder', 'other']) {
+      const installed = Promise.withResolvers()
+      const watched = (own = machine()) => ({ ...own, install: (state) => installed.resolve(own.install(state)) })
+      await using cluster = await simGroup({ ...NEW, machine: watched, seed: ms, storage: 'durable', replicas: 3, restore })
+      for (let i = 0; i < 3; i++) await cluster.add()
+      await cluster.run(installed.promise)
+      const member = cluster.members.find((each) => (each.machine.query() === 'a1') === (victim === 'founder'))
+      await cluster.pass(ms)
+      cluster.crash(member)
+      await cluster.pass('2s')
+      await cluster.restart(member)
+      await cluster.run(member.group.execute('b'))
+      expect((await cluster.converged()).machine.query()).toBe('a1 b1')
+    }
+  },
+)
 
 it('a founder that has stored the backup, but not its lineage, restarts without that state', async () => {
   await using cluster = await simGroup(NEW)

@@ -81,7 +81,7 @@ async function play(seed: number): Promise<void> {
   for (const { events } of cluster.members) expect(events.map(({ type }) => type)).not.toContain('superseded')
 }
 
-for (let seed = FIRST; seed < FIRST + SEEDS; seed++) it(`seed ${seed}`, () => play(seed))
+for (let seed = FIRST; seed < FIRST + SEEDS; seed++) it(`seed ${seed}`, { tags: ['slow'] }, () => play(seed))
 
 it('a member that restarts from a snapshot reports its lineage no later than its position', async () => {
   const machine = (): Journal => new Journal()
@@ -121,7 +121,7 @@ it('a member that restarts reports the ancestors of its lineage', async () => {
   ])
 })
 
-it('an observer that has just joined forwards a request to recover', async () => {
+it('an observer that has just joined forwards a request to recover', { tags: ['slow'] }, async () => {
   const consensus = 'fast'
   await using cluster = await simGroup({ machine: (): Journal => new Journal(), members: 3, storage: 'durable', seed: 'urged', consensus })
   const [survivor, ...lost] = cluster.members

@@ -48,6 +48,7 @@ describe.each(['leader', 'follower'] as const)('the disk of a %s', (role) => {
   const calls = [1, 2, 3, 5, 6, 9]
   it.each(calls.flatMap((call) => (['ENOSPC', 'EIO'] as const).map((error) => ({ call, error }))))(
     'fails at call $call with $error: ERR_STORAGE there, the rest goes on, and it can be joined again',
+    { tags: ['slow'] },
     async ({ call, error }) => {
       await using world = new GroupWorld(`disk ${role} ${call} ${error}`)
       const disks = new Map<Node, SimDisk>()

@@ -15,20 +15,24 @@ function counted({ endpoint }: Node, what: 'calls' | 'reads'): number {
   return Number(new RegExp(`^mosaik_groups_raft_${what}_gathered\\S* (\\d+)$`, 'm').exec(endpoint.metrics.text())?.[1] ?? 0)
 }
 
-it.each(['leader', 'follower'])('the calls of one iteration at a %s are batched, and each has its own index and reply', async (role) => {
-  await using world = new GroupWorld(`gathering ${role}`)
-  const nodes = await world.voters(3)
-  const node = nodes.find(({ group }) => group.isLeader === (role === 'leader'))!
-  const lines = linesOf(3_000)
-  const { signal } = new AbortController()
-  const calls = lines.map((line, i) => node.group.execute(line, [{}, { signal }, { timeout: 9_000 + i }][i % 3]))
-  expect(getEventListeners(signal, 'abort')).toHaveLength(1)
-  const results = await world.run(Promise.all(calls))
-  expect(results).toEqual(lines.map((_, i) => ({ index: results[0]!.index + i, reply: i + 1 })))
-  expect(await world.sameState(nodes)).toEqual(lines)
-  expect(counted(node, 'calls')).toBeGreaterThan(2_900)
-  expect(getEventListeners(signal, 'abort')).toHaveLength(0)
-})
+it.each(['leader', 'follower'])(
+  'the calls of one iteration at a %s are batched, and each has its own index and reply',
+  { tags: ['slow'] },
+  async (role) => {
+    await using world = new GroupWorld(`gathering ${role}`)
+    const nodes = await world.voters(3)
+    const node = nodes.find(({ group }) => group.isLeader === (role === 'leader'))!
+    const lines = linesOf(3_000)
+    const { signal } = new AbortController()
+    const calls = lines.map((line, i) => node.group.execute(line, [{}, { signal }, { timeout: 9_000 + i }][i % 3]))
+    expect(getEventListeners(signal, 'abort')).toHaveLength(1)
+    const results = await world.run(Promise.all(calls))
+    expect(results).toEqual(lines.map((_, i) => ({ index: results[0]!.index + i, reply: i + 1 })))
+    expect(await world.sameState(nodes)).toEqual(lines)
+    expect(counted(node, 'calls')).toBeGreaterThan(2_900)
+    expect(getEventListeners(signal, 'abort')).toHaveLength(0)
+  },
+)
 
 it('calls that wait for the same turn form one run, although earlier calls finish between them', () => {
   const { cluster } = groupOf('one run', ['a', 'b', 'c'], {})
@@ -47,7 +51,7 @@ it('calls that wait for the same turn form one run, although earlier calls finis
   expect(log.spanAt(log.lastIndex)).toMatchObject({ index: log.lastIndex - 1, data: { kind: 'run' } })
 })
 
-it('a busy group sends as few messages beside 35 others as beside 3', async () => {
+it('a busy group sends as few messages beside 35 others as beside 3', { tags: ['slow'] }, async () => {
   const messagesPerGroup = async (count: number): Promise<number> => {
     await using world = new GroupWorld('crowded')
     const nodes = await world.cluster(3)
@@ -88,36 +92,42 @@ it('a call that is aborted or cannot be encoded fails alone', async () => {
   expect(await world.sameState(nodes)).toEqual(['a', 'b', 'c', 'd', 'e'])
 })
 
-it.each(['execute', 'query'] as const)('each of very many signals ends its own %s, however soon or late it aborts', async (method) => {
-  await using world = new GroupWorld('signals')
-  const nodes = await world.voters(3)
-  const node = nodes.find(({ group }) => group.isLeader)!
-  const ended: string[] = []
-  const begin = (): AbortController[] =>
-    Array.from({ length: 600 }, () => {
-      const stop = new AbortController()
-      void outcome(method === 'execute' ? node.group.execute('line', stop) : node.group.query('size', stop)).then((how) => ended.push(how))
-      return stop
-    })
+it.each(['execute', 'query'] as const)(
+  'each of very many signals ends its own %s, however soon or late it aborts',
+  { tags: ['slow'] },
+  async (method) => {
+    await using world = new GroupWorld('signals')
+    const nodes = await world.voters(3)
+    const node = nodes.find(({ group }) => group.isLeader)!
+    const ended: string[] = []
+    const begin = (): AbortController[] =>
+      Array.from({ length: 600 }, () => {
+        const stop = new AbortController()
+        void outcome(method === 'execute' ? node.group.execute('line', stop) : node.group.query('size', stop)).then((how) =>
+          ended.push(how),
+        )
+        return stop
+      })
 
-  const first = begin()
-  first[599]!.abort('soon')
-  await world.until(() => ended.length === 600, 'all calls to end')
-  expect(ended.splice(0).filter((how) => how !== 'done')).toEqual(['not ours: soon'])
+    const first = begin()
+    first[599]!.abort('soon')
+    await world.until(() => ended.length === 600, 'all calls to end')
+    expect(ended.splice(0).filter((how) => how !== 'done')).toEqual(['not ours: soon'])
 
-  for (const other of nodes) if (other !== node) world.crash(other)
-  const second = begin()
-  second[598]!.abort('soon')
-  await world.pass(1)
-  expect(ended.splice(0)).toEqual(['not ours: soon'])
-  await world.pass(100)
-  for (const stop of second) stop.abort('late')
-  await new Promise(setImmediate) // no simulated time passes
-  expect(ended).toEqual(Array.from({ length: 599 }, () => 'not ours: late'))
-  expect([...first, ...second].flatMap(({ signal }) => getEventListeners(signal, 'abort'))).toEqual([])
-})
+    for (const other of nodes) if (other !== node) world.crash(other)
+    const second = begin()
+    second[598]!.abort('soon')
+    await world.pass(1)
+    expect(ended.splice(0)).toEqual(['not ours: soon'])
+    await world.pass(100)
+    for (const stop of second) stop.abort('late')
+    await new Promise(setImmediate) // no simulated time passes
+    expect(ended).toEqual(Array.from({ length: 599 }, () => 'not ours: late'))
+    expect([...first, ...second].flatMap(({ signal }) => getEventListeners(signal, 'abort'))).toEqual([])
+  },
+)
 
-it('a call that is answered between its abort and the next poll still rejects', async () => {
+it('a call that is answered between its abort and the next poll still rejects', { tags: ['slow'] }, async () => {
   await using world = new GroupWorld('between')
   const { group } = await world.node()
   await world.run(group.execute('first'))
@@ -189,16 +199,20 @@ it('calls made in the iteration in which a member is closed precede its departur
   expect(await world.sameState(nodes.filter((node) => node !== leaver))).toEqual(['first', 'a', 'b'])
 })
 
-it('a query made just before a member is closed is answered, although many other groups wait for their turn', async () => {
-  await using world = new GroupWorld('closing a crowded node')
-  const node = await world.node()
-  const others = linesOf(120).map((name) => node.groups.join({ key: groupKey(name), machine: new Journal(), consensus: 'fast' }))
-  await world.run(Promise.all([node.group, ...others].map((group) => group.execute('first'))))
-  const calls = others.map((group) => group.execute('second'))
-  const query = outcome(node.group.query('size'))
-  await world.run(Promise.all([node.group.close(), query, ...calls]))
-  expect(await query).toBe('done')
-})
+it(
+  'a query made just before a member is closed is answered, although many other groups wait for their turn',
+  { tags: ['slow'] },
+  async () => {
+    await using world = new GroupWorld('closing a crowded node')
+    const node = await world.node()
+    const others = linesOf(120).map((name) => node.groups.join({ key: groupKey(name), machine: new Journal(), consensus: 'fast' }))
+    await world.run(Promise.all([node.group, ...others].map((group) => group.execute('first'))))
+    const calls = others.map((group) => group.execute('second'))
+    const query = outcome(node.group.query('size'))
+    await world.run(Promise.all([node.group.close(), query, ...calls]))
+    expect(await query).toBe('done')
+  },
+)
 
 it('aborted queries do not use up the turns of other groups', () => {
   const tasks: (() => void)[] = []

@@ -98,7 +98,7 @@ describe('a group', () => {
     for (const { journal } of rest) expect(journal.lines).toEqual(['before', 'after'])
   })
 
-  it('sends no frames while idle: a hundred groups cost as much as one', async () => {
+  it('sends no frames while idle: a hundred groups cost as much as one', { tags: ['slow'] }, async () => {
     const idle = async (groups: number): Promise<number> => {
       await using world = new GroupWorld(4)
       const nodes = await world.cluster(3)

@@ -113,7 +113,7 @@ describe('a further handle', () => {
 })
 
 describe('handing over leadership', () => {
-  it('fails at once for an observer, and at the timeout for an unknown peer or a learner', async () => {
+  it('fails at once for an observer, and at the timeout for an unknown peer or a learner', { tags: ['slow'] }, async () => {
     await using world = new GroupWorld('hand over')
     const [a] = (await world.voters(3)) as [Node]
     const learner = await world.node() // stays a learner, since four voters would be an even number

@@ -15,7 +15,7 @@ function echo() {
 
 const OPTIONS = { machine: echo, observers: 1, consensus: {}, retention: { entries: 4 } }
 
-it.each(['has crashed', 'is idle'])('large replies leave the snapshot when their client %s', async (fate) => {
+it.each(['has crashed', 'is idle'])('large replies leave the snapshot when their client %s', { tags: ['slow'] }, async (fate) => {
   await using sim = await simGroup({ ...OPTIONS, seed: fate })
   await sim.settled()
   const client = sim.members[3]
@@ -29,7 +29,7 @@ it.each(['has crashed', 'is idle'])('large replies leave the snapshot when their
   if (fate === 'is idle') expect((await sim.run(client.group.execute(6))).reply).toBe('secret')
 })
 
-it('a call whose reply was discarded during a partition is not applied again', async () => {
+it('a call whose reply was discarded during a partition is not applied again', { tags: ['slow'] }, async () => {
   await using sim = await simGroup({ ...OPTIONS, seed: 'partition' })
   const leader = await sim.settled()
   const client = sim.members[3]
@@ -46,7 +46,7 @@ it('a call whose reply was discarded during a partition is not applied again', a
   expect(client.machine.query()).toBe(22)
 })
 
-it('a client that is trimmed again and again keeps one session, and loses no call', async () => {
+it('a client that is trimmed again and again keeps one session, and loses no call', { tags: ['slow'] }, async () => {
   await using sim = await simGroup({ ...OPTIONS, members: 1, observers: 0, retention: {}, seed: 'again' })
   const { group, machine } = await sim.settled()
   const added = []
@@ -61,7 +61,7 @@ it('a client that is trimmed again and again keeps one session, and loses no cal
   expect(machine.query()).toBe(18)
 })
 
-it('a small reply is discarded after an hour, once', async () => {
+it('a small reply is discarded after an hour, once', { tags: ['slow'] }, async () => {
   await using sim = await simGroup({ ...OPTIONS, members: 1, observers: 0, retention: {}, seed: 'small' })
   const { group } = await sim.settled()
   const { index } = await sim.run(group.execute(10))

@@ -119,7 +119,7 @@ describe('a corrected release finds all data', () => {
     ['the view from source() has changed', keyed((orders) => () => orders.splice(0)), keyed()],
     // All members hash the same wrong view, so the log gets a wrong root.
     ['compares again at the next snapshot', keyed((orders) => () => [orders.pop()]), keyed()],
-  ])('after "%s"', async (text, faulty, corrected = ledger()) => {
+  ])('after "%s"', { tags: ['slow'] }, async (text, faulty, corrected = ledger()) => {
     await using service = await start(faulty)
     await service.write(40)
     await service.release(faulty)
@@ -132,7 +132,7 @@ describe('a corrected release finds all data', () => {
     expect(service.logged('rejoins')).toEqual([])
   })
 
-  it('after install() has returned a promise', async () => {
+  it('after install() has returned a promise', { tags: ['slow'] }, async () => {
     await using service = await start(ledger())
     await service.write(40)
     await service.release(ledger(undefined, { install: () => Promise.reject(new Error('late')) }))
@@ -141,7 +141,7 @@ describe('a corrected release finds all data', () => {
     expect(await service.states()).toEqual(Array(3).fill(service.acknowledged))
   })
 
-  it('after the log has filled', async () => {
+  it('after the log has filled', { tags: ['slow'] }, async () => {
     await using service = await start(ledger(fail), { retention: { bytes: 4_000 } })
     expect(await service.write(200, 'x'.repeat(1_000))).toMatchObject({ code: 'ERR_FULL', message: expect.stringContaining('broken') })
     expect(service.acknowledged.length).toBeGreaterThan(90)
@@ -151,7 +151,7 @@ describe('a corrected release finds all data', () => {
   })
 })
 
-it('an idle group takes its snapshot once the fault has passed', async () => {
+it('an idle group takes its snapshot once the fault has passed', { tags: ['slow'] }, async () => {
   await using service = await start(ledger((orders) => (orders.length < 20 ? fail() : orders)))
   await service.write(17)
   await service.write(5)
@@ -160,7 +160,7 @@ it('an idle group takes its snapshot once the fault has passed', async () => {
   expect(Math.min(...service.stored())).toBeGreaterThan(22)
 })
 
-it('a faulty minority installs a snapshot, and ends before its log passes twice the limit', async () => {
+it('a faulty minority installs a snapshot, and ends before its log passes twice the limit', { tags: ['slow'] }, async () => {
   await using service = await start(ledger(), { retention: { bytes: 4_000 } })
   await service.write(40, 'x'.repeat(1_000))
   const late = await service.cluster.add({ machine: ledger(fail), preference: 'observer' })
@@ -229,7 +229,7 @@ it('a burst of slow commands yields to the event loop', async () => {
   expect(most).toBeLessThan(20)
 })
 
-it('a restart keeps the snapshots of a large state rare', async () => {
+it('a restart keeps the snapshots of a large state rare', { tags: ['slow'] }, async () => {
   await using service = await start(ledger((orders) => [...orders, new Uint8Array(5_000_000)]))
   await service.write(20)
   const before = service.stored()
@@ -256,7 +256,7 @@ it('a backup hashes its file in small steps', async ({ onTestFinished }) => {
   expect(most).toBeLessThan(600_000)
 })
 
-it('a member warns when a merge discards its commands', async () => {
+it('a member warns when a merge discards its commands', { tags: ['slow'] }, async () => {
   await using service = await start(ledger(), { storage: 'memory', replicas: undefined, retention: {} })
   const { cluster } = service
   await cluster.settled()
@@ -269,7 +269,7 @@ it('a member warns when a merge discards its commands', async () => {
   expect(service.logged('discards')).toEqual([expect.stringContaining('2 commands')])
 })
 
-it('a group says once that its rules are older than its members, and upgrade() that its caller is', async () => {
+it('a group says once that its rules are older than its members, and upgrade() that its caller is', { tags: ['slow'] }, async () => {
   await using service = await start(ledger(undefined, { rulesVersion: 1 }))
   const { cluster } = service
   await cluster.pass('3m')

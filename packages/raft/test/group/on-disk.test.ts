@@ -89,36 +89,44 @@ async function start({ more, ...options } = {}) {
   }
 }
 
-it('one command reaches every file within seconds, an idle group writes nothing, and a restart applies nothing again', async () => {
-  await using rig = await start({ consensus: {} })
-  const { cluster, all, leader } = rig
-  await cluster.pass('30s')
-  await rig.write(1)
-  await cluster.pass('3s')
-  expect(all.map(({ file }) => file.saved.lines)).toEqual(all.map(() => ['line 0']))
-  const committed = leader.group.committed.value
-  await cluster.pass('20s')
-  expect(leader.group.committed.value).toBe(committed)
-  for (const member of all) cluster.cutPower(member)
-  for (const member of all) await cluster.restart(member)
-  await cluster.settled()
-  expect(all.map(({ file, machine }) => [file.applied, file.installs, machine.query()])).toEqual(all.map(() => [1, 0, ['line 0']]))
-})
+it(
+  'one command reaches every file within seconds, an idle group writes nothing, and a restart applies nothing again',
+  { tags: ['slow'] },
+  async () => {
+    await using rig = await start({ consensus: {} })
+    const { cluster, all, leader } = rig
+    await cluster.pass('30s')
+    await rig.write(1)
+    await cluster.pass('3s')
+    expect(all.map(({ file }) => file.saved.lines)).toEqual(all.map(() => ['line 0']))
+    const committed = leader.group.committed.value
+    await cluster.pass('20s')
+    expect(leader.group.committed.value).toBe(committed)
+    for (const member of all) cluster.cutPower(member)
+    for (const member of all) await cluster.restart(member)
+    await cluster.settled()
+    expect(all.map(({ file, machine }) => [file.applied, file.installs, machine.query()])).toEqual(all.map(() => [1, 0, ['line 0']]))
+  },
+)
 
-it('a member that has missed many checkpoints catches up from the log, also from that of a restarted leader', async () => {
-  await using rig = await start()
-  await rig.saved()
-  rig.cluster.crash(rig.follower)
-  for (let i = 0; i < 3; i++) await rig.write(3_000).then(() => rig.saved())
-  for (const member of rig.all) await rig.cluster.restart(member)
-  await rig.saved()
-  expect(rig.follower.file.installs).toBe(0)
-})
+it(
+  'a member that has missed many checkpoints catches up from the log, also from that of a restarted leader',
+  { tags: ['slow'] },
+  async () => {
+    await using rig = await start()
+    await rig.saved()
+    rig.cluster.crash(rig.follower)
+    for (let i = 0; i < 3; i++) await rig.write(3_000).then(() => rig.saved())
+    for (const member of rig.all) await rig.cluster.restart(member)
+    await rig.saved()
+    expect(rig.follower.file.installs).toBe(0)
+  },
+)
 
 describe('a transfer', () => {
   const SLOW = { sync: { fetchBatchSize: 1 }, retention: { entries: 100 }, latency: 20 }
 
-  it('outlasts many checkpoints, shows its progress, and leaves no view open', async () => {
+  it('outlasts many checkpoints, shows its progress, and leaves no view open', { tags: ['slow'] }, async () => {
     await using rig = await start(SLOW)
     await rig.write(1_000).then(() => rig.saved())
     const { groups, file } = await rig.add()
@@ -159,7 +167,7 @@ describe('a transfer', () => {
     expect(rig.logged.join()).toContain('a bad sector')
   })
 
-  it('starts over from another member within seconds if its source dies', async () => {
+  it('starts over from another member within seconds if its source dies', { tags: ['slow'] }, async () => {
     await using rig = await start(SLOW)
     await rig.write(100).then(() => rig.saved())
     const { groups, file } = await rig.add()
@@ -253,7 +261,7 @@ describe('members compare their states', () => {
     expect(follower.file.installs).toBe(1)
   })
 
-  it('without a majority all stop, also after a restart, with every acknowledged command in their files', async () => {
+  it('without a majority all stop, also after a restart, with every acknowledged command in their files', { tags: ['slow'] }, async () => {
     await using rig = await start()
     const { cluster, all } = rig
     for (const { file } of all) file.twist = file.name
@@ -289,7 +297,7 @@ it.each([
     'belongs to group journal (on disk)',
     () => ({ machine: () => ({ name: 'journal', apply() {}, query() {}, snapshot() {}, install() {} }) }),
   ],
-])('a member does not start, and changes nothing: "%s"', async (text, spoil) => {
+])('a member does not start, and changes nothing: "%s"', { tags: ['slow'] }, async (text, spoil) => {
   await using rig = await start({ retention: { entries: 4 } })
   const { cluster, follower, leader } = rig
   await rig.saved()
@@ -334,7 +342,7 @@ it('a member whose checkpoint finds the disk full continues when there is room',
   await rig.write(5).then(() => rig.saved())
 })
 
-it('a new group starts with the newest rules, and a running one changes them only at upgrade()', async () => {
+it('a new group starts with the newest rules, and a running one changes them only at upgrade()', { tags: ['slow'] }, async () => {
   const more = { rulesVersion: 2 }
   await using rig = await start({ more })
   const { cluster, leader } = rig

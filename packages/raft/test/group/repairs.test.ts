@@ -93,7 +93,7 @@ async function holdRepair(cluster, { file, group }) {
   return check.resolve
 }
 
-it('a member keeps the log behind the checkpoint that it is fetching', async () => {
+it('a member keeps the log behind the checkpoint that it is fetching', { tags: ['slow'] }, async () => {
   const { cluster, leader, followers, write } = await start({ retention: { entries: 2 } })
   const [member] = followers
   const pass = await holdRepair(cluster, member)
@@ -104,7 +104,7 @@ it('a member keeps the log behind the checkpoint that it is fetching', async () 
   expect((await cluster.run(member.group.query(null))).result).toHaveLength(33)
 })
 
-it('a member installs no checkpoint whose fetch has been cancelled during its check', async () => {
+it('a member installs no checkpoint whose fetch has been cancelled during its check', { tags: ['slow'] }, async () => {
   const { cluster, leader, followers, write } = await start({ retention: { entries: 2 } })
   const [member, other] = followers
   const pass = await holdRepair(cluster, member)
@@ -130,7 +130,7 @@ it('a member installs no checkpoint of a lineage that it has left during the che
   expect(member.file.installs).toBe(0)
 })
 
-it('a member that knows of its damage sends its state to nobody', async () => {
+it('a member that knows of its damage sends its state to nobody', { tags: ['slow'] }, async () => {
   const { cluster, leader, add } = await start({ members: 1, retention: { entries: 2 } })
   for (let i = 0; i < 20; i++) await cluster.run(leader.group.execute('line'))
   await cluster.pass('5s')
@@ -174,7 +174,7 @@ it('the only voter does not reject an acknowledged command that meets damage in 
   expect((await cluster.run(leader.group.query(undefined))).result.at(-1)).toBe('acknowledged')
 })
 
-it('two members that meet damage wait for the whole one, also while it is away and they lead', async () => {
+it('two members that meet damage wait for the whole one, also while it is away and they lead', { tags: ['slow'] }, async () => {
   const { cluster, leader, followers } = await start()
   for (const { file } of followers) Object.assign(file, { damage: 'apply', isStale: true })
   await cluster.run(leader.group.execute('acknowledged'))
@@ -224,7 +224,7 @@ it.each([
   await cluster.run(groups.close())
 })
 
-it('a member whose outdated state leaves no room for a transfer says which store to move away', async () => {
+it('a member whose outdated state leaves no room for a transfer says which store to move away', { tags: ['slow'] }, async () => {
   let free = 2 ** 40
   const storage = ({ disk }) => fileLog('/log', { disk: { ...disk.mount(), space: async () => ({ device: 'one', size: 2 ** 41, free }) } })
   const { cluster, leader, add, write, logged } = await start({ retention: { entries: 2 }, more: { bytes: 2 ** 38 } })
@@ -253,7 +253,7 @@ it('a leader that has lost its state appends no command, because it does not kno
   expect(whole.file.contexts.at(-1).now).toBeGreaterThanOrEqual(Math.floor(began))
 })
 
-it('members that are killed while they set their state aside still know that their lineage has ended', async () => {
+it('members that are killed while they set their state aside still know that their lineage has ended', { tags: ['slow'] }, async () => {
   // Only with resubmit does a machine on disk leave a lineage that has commands of its own.
   const { cluster, followers, write } = await start({ members: 5, quorum: 1, resubmit: true })
   const losers = followers.slice(0, 2)
@@ -280,7 +280,7 @@ it('members that are killed while they set their state aside still know that the
   expect(leader.group.status().missing).toContain('has ended in a merge')
 })
 
-it('a recovery whose only copy is damaged gives way to the whole members when they return', async () => {
+it('a recovery whose only copy is damaged gives way to the whole members when they return', { tags: ['slow'] }, async () => {
   const { cluster, leader, followers, add, write, logged } = await start({ retention: { entries: 2 } })
   await write(leader, 20)
   for (const member of cluster.members) cluster.crash(member)

@@ -9,7 +9,7 @@ function cell(value = '') {
   return { name: 'cell', apply: set, query: () => value, snapshot: () => value, install: set }
 }
 
-it('a restored group releases its file', async () => {
+it('a restored group releases its file', { tags: ['slow'] }, async () => {
   class Backup extends Uint8Array {}
   await using cluster = await simGroup({ machine: () => cell(), seed: 1, members: 1 })
   const { group, groups } = await cluster.settled()

@@ -57,7 +57,7 @@ it('an upgrade waits for an older observer and names it, while calls continue', 
   expect((await cluster.converged()).machine.query()).toEqual(['a 1', 'b 2'])
 })
 
-it.each(['aborted', 'closed'])('a call that was %s rejects, and upgrades nothing later', async (how) => {
+it.each(['aborted', 'closed'])('a call that was %s rejects, and upgrades nothing later', { tags: ['slow'] }, async (how) => {
   await using cluster = await simGroup({ machine: SECOND, seed: 3 })
   const older = await cluster.add({ machine: FIRST })
   const leader = await cluster.settled()
@@ -74,7 +74,7 @@ it.each(['aborted', 'closed'])('a call that was %s rejects, and upgrades nothing
   expect(leader.machine.query()).toEqual(['a undefined'])
 })
 
-it('an upgrade waits for a voter that keeps its seat, however long it is absent', async () => {
+it('an upgrade waits for a voter that keeps its seat, however long it is absent', { tags: ['slow'] }, async () => {
   await using cluster = await simGroup({ machine: FIRST, seed: 4, storage: 'durable', consensus: { preset: 'fast', memberGrace: '10s' } })
   await cluster.settled()
   for (const member of cluster.members) cluster.crash(member)
@@ -101,26 +101,35 @@ it('a leader whose voters have just died appends nothing, so they can be rolled 
   expect([call.outcome, leader.group.rulesVersion]).toEqual(['pending', 0])
 })
 
-it.each(['leaves', 'is cut off while all voters restart'])('an older observer that %s is awaited for memberGrace', async (how) => {
-  await using cluster = await simGroup({ machine: SECOND, seed: 9, storage: 'durable', consensus: { preset: 'fast', memberGrace: '10s' } })
-  const voters = [...cluster.members]
-  const observer = await cluster.add({ machine: FIRST, preference: 'observer' })
-  const { members } = (await cluster.settled()).group.status()
-  expect(members.map(({ rulesVersion }) => rulesVersion)).toEqual(members.map(({ peerId }) => (peerId === observer.id ? 0 : 1)))
-  await cluster.pass('20s')
-  if (how === 'leaves') await cluster.leave(observer)
-  else {
-    cluster.partition(observer)
-    for (const voter of voters) await cluster.restart(voter)
-  }
-  const call = upgrading(voters[0])
-  await cluster.pass('9s')
-  expect(call.outcome).toBe('pending')
-  await cluster.pass('5s')
-  expect([call.outcome, voters[0].group.rulesVersion]).toEqual(['done', 1])
-})
+it.each(['leaves', 'is cut off while all voters restart'])(
+  'an older observer that %s is awaited for memberGrace',
+  { tags: ['slow'] },
+  async (how) => {
+    await using cluster = await simGroup({
+      machine: SECOND,
+      seed: 9,
+      storage: 'durable',
+      consensus: { preset: 'fast', memberGrace: '10s' },
+    })
+    const voters = [...cluster.members]
+    const observer = await cluster.add({ machine: FIRST, preference: 'observer' })
+    const { members } = (await cluster.settled()).group.status()
+    expect(members.map(({ rulesVersion }) => rulesVersion)).toEqual(members.map(({ peerId }) => (peerId === observer.id ? 0 : 1)))
+    await cluster.pass('20s')
+    if (how === 'leaves') await cluster.leave(observer)
+    else {
+      cluster.partition(observer)
+      for (const voter of voters) await cluster.restart(voter)
+    }
+    const call = upgrading(voters[0])
+    await cluster.pass('9s')
+    expect(call.outcome).toBe('pending')
+    await cluster.pass('5s')
+    expect([call.outcome, voters[0].group.rulesVersion]).toEqual(['done', 1])
+  },
+)
 
-it('commands of an upgraded lineage wait until the lineage that absorbs it has their rules', async () => {
+it('commands of an upgraded lineage wait until the lineage that absorbs it has their rules', { tags: ['slow'] }, async () => {
   await using cluster = await simGroup({ machine: SECOND, members: 2, seed: 5, resubmit: true })
   const older = await cluster.add({ machine: FIRST })
   const { group } = await cluster.settled()
@@ -140,7 +149,7 @@ it('commands of an upgraded lineage wait until the lineage that absorbs it has t
   expect((await cluster.converged()).machine.query().slice(2)).toEqual(['c undefined', 'd 1', 'e 1'])
 })
 
-it('a member that moves to a lineage with earlier rules holds its new calls too', async () => {
+it('a member that moves to a lineage with earlier rules holds its new calls too', { tags: ['slow'] }, async () => {
   await using cluster = await simGroup({ machine: FIRST, seed: 6 })
   const { group } = await cluster.settled()
   await cluster.run(group.execute('a'))

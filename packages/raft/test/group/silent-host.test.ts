@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { simGroup } from '../../src/testing/index.ts'
 import { Journal } from './world.ts'
 
-it('a reluctant voter does not take over by being the last to notice a silent host', async () => {
+it('a reluctant voter does not take over by being the last to notice a silent host', { tags: ['slow'] }, async () => {
   await using cluster = await simGroup({ machine: () => new Journal(), members: 2, seed: 1, consensus: {}, latency: { min: 1, max: 1 } })
   const reluctant = await cluster.add({ preference: { reluctant: 4 } })
   const leader = await cluster.settled()

@@ -81,4 +81,4 @@ async function play(seed: number): Promise<void> {
   expect(world.nodes.some(({ shelf }) => shelf.installed.length > 0)).toBe(true)
 }
 
-for (let seed = FIRST; seed < FIRST + SEEDS; seed++) it(`seed ${seed}`, () => play(seed))
+for (let seed = FIRST; seed < FIRST + SEEDS; seed++) it(`seed ${seed}`, { tags: ['slow'] }, () => play(seed))

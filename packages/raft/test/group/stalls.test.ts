@@ -47,24 +47,28 @@ function expectSmall({ count, usual, largest }: ReturnType<MeteredTurns['shares'
   expect(largest).toBeLessThan(0.3)
 }
 
-it('200 000 items are hashed, made again and installed without blocking the event loop', { timeout: 60_000 * TIME_FACTOR }, async () => {
-  const shelf = new Shelf()
-  for (let from = 0; from < ITEMS; from += 5_000) shelf.apply({ from, count: 5_000, text: 'x'.repeat(90) })
-  const background = new MeteredTurns(systemClock)
-  const { signal } = new AbortController()
-  const state = await chunkState([shelf.source()], 2_000, { background, signal })
-  expect(state.count).toBe(ITEMS / 2_000)
-  expectSmall(background.shares())
+it(
+  '200 000 items are hashed, made again and installed without blocking the event loop',
+  { tags: ['slow'], timeout: 60_000 * TIME_FACTOR },
+  async () => {
+    const shelf = new Shelf()
+    for (let from = 0; from < ITEMS; from += 5_000) shelf.apply({ from, count: 5_000, text: 'x'.repeat(90) })
+    const background = new MeteredTurns(systemClock)
+    const { signal } = new AbortController()
+    const state = await chunkState([shelf.source()], 2_000, { background, signal })
+    expect(state.count).toBe(ITEMS / 2_000)
+    expectSmall(background.shares())
 
-  const other = new Shelf()
-  const receiver = other.receiver()
-  const installer = new SnapshotInstaller({ add: (_section, items) => receiver.add(items), commit: () => [other.source()] }, 2_000)
-  for await (const chunk of state.chunks(background)) {
-    await background.next()
-    installer.add(chunk)
-  }
-  receiver.commit()
-  expectSmall(background.shares())
-  expect(installer.commit().root).toBe(state.root)
-  expect(other.size).toBe(ITEMS)
-})
+    const other = new Shelf()
+    const receiver = other.receiver()
+    const installer = new SnapshotInstaller({ add: (_section, items) => receiver.add(items), commit: () => [other.source()] }, 2_000)
+    for await (const chunk of state.chunks(background)) {
+      await background.next()
+      installer.add(chunk)
+    }
+    receiver.commit()
+    expectSmall(background.shares())
+    expect(installer.commit().root).toBe(state.root)
+    expect(other.size).toBe(ITEMS)
+  },
+)

@@ -46,7 +46,7 @@ it('leadership moves for a node with the key, whichever member it asks', async (
   expect(await s.cluster.leader(s.members)).not.toBe(s.follower)
 })
 
-it('a group that waits for lost disks continues after recover, with what the survivor has', async () => {
+it('a group that waits for lost disks continues after recover, with what the survivor has', { tags: ['slow'] }, async () => {
   await using s = await scene('recover')
   await s.cluster.run(s.follower.group.execute(7))
   for (const member of s.members) if (member !== s.follower) s.cluster.crash(member)
@@ -80,7 +80,7 @@ it('the key is not enough where the group requires a ticket', async () => {
   expect(s.follower.group.isLeader).toBe(true)
 })
 
-it('proofs of other callers and for other actions, broken requests and silent callers are refused', async () => {
+it('proofs of other callers and for other actions, broken requests and silent callers are refused', { tags: ['slow'] }, async () => {
   await using s = await scene('hostile')
   const answerTo = async (bytes?: Uint8Array) => {
     const link = await s.open()

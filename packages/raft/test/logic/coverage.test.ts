@@ -39,7 +39,7 @@ function plainCoverage(added: readonly Stamp[], limit: number): string[] {
   return ALL.map(String).filter((stamp) => usedAt.has(stamp))
 }
 
-it('covers exactly the stamps of the most recently used ranges', () => {
+it('covers exactly the stamps of the most recently used ranges', { tags: ['slow'] }, () => {
   fc.assert(
     fc.property(stamps, fc.integer({ min: 1, max: 30 }), (added, limit) => {
       expect(covered(coverageOf(added, limit))).toEqual(plainCoverage(added, limit))
@@ -57,7 +57,7 @@ it('continues from its ranges as the original does', () => {
   )
 })
 
-it('unites two coverages, and counts what one lacks of the other', () => {
+it('unites two coverages, and counts what one lacks of the other', { tags: ['slow'] }, () => {
   fc.assert(
     fc.property(stamps, stamps, (ours, theirs) => {
       const [a, b] = [coverageOf(ours), coverageOf(theirs)]

@@ -135,20 +135,24 @@ function settle(cluster: Cluster, histories: Histories, isDeadly: boolean): void
   if (lost.length > 0) throw new Error(`committed and lost: ${lost.join(' ')} (${histories.breaches} breaches): ${status.join('; ')}`)
 }
 
-test(`${seeds} random runs with many lineages end in one lineage`, { timeout: (20_000 + seeds * 2_000) * TIME_FACTOR }, () => {
-  const failures: string[] = []
-  let commands = 0
-  let breaches = 0
-  for (let seed = first; seed < first + seeds; seed++) {
-    try {
-      const result = history(seed)
-      commands += result.commands
-      breaches += result.breaches
-    } catch (error) {
-      failures.push(`RAFT_FIRST_SEED=${seed} RAFT_SEEDS=1: ${(error as Error).message}`)
+test(
+  `${seeds} random runs with many lineages end in one lineage`,
+  { tags: ['slow'], timeout: (20_000 + seeds * 2_000) * TIME_FACTOR },
+  () => {
+    const failures: string[] = []
+    let commands = 0
+    let breaches = 0
+    for (let seed = first; seed < first + seeds; seed++) {
+      try {
+        const result = history(seed)
+        commands += result.commands
+        breaches += result.breaches
+      } catch (error) {
+        failures.push(`RAFT_FIRST_SEED=${seed} RAFT_SEEDS=1: ${(error as Error).message}`)
+      }
     }
-  }
-  expect(failures.slice(0, 8)).toEqual([])
-  expect(commands).toBeGreaterThan(seeds)
-  expect(breaches).toBeLessThan(seeds)
-})
+    expect(failures.slice(0, 8)).toEqual([])
+    expect(commands).toBeGreaterThan(seeds)
+    expect(breaches).toBeLessThan(seeds)
+  },
+)

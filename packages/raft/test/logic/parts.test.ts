@@ -223,7 +223,7 @@ test('a session with too many cached outcomes is evicted, and only that one', ()
   expect(sessions.admit('good', 1)).toEqual({ outcome: { index: 3, replies: [] } })
 })
 
-test('when all sessions together have too many outcomes, the least recently used is evicted', () => {
+test('when all sessions together have too many outcomes, the least recently used is evicted', { tags: ['slow'] }, () => {
   const sessions = new ClientSessions()
   const names = ['a', 'b', 'c', 'd', 'e']
   for (const name of names) sessions.open(name, 1)

@@ -6,7 +6,7 @@ import { campaignOf } from './random.ts'
 const seeds = Number(process.env['RAFT_SEEDS'] ?? sized(50, 100))
 const first = Number(process.env['RAFT_FIRST_SEED'] ?? 1)
 
-test(`${seeds} random runs keep every invariant`, { timeout: (20_000 + seeds * 1_000) * TIME_FACTOR }, () => {
+test(`${seeds} random runs keep every invariant`, { tags: ['slow'], timeout: (20_000 + seeds * 1_000) * TIME_FACTOR }, () => {
   const failures: string[] = []
   let acknowledged = 0
   for (let seed = first; seed < first + seeds; seed++) {

@@ -123,7 +123,7 @@ test("a leaver's late response does not cut what a leader has committed since th
   expect(textsOf(voter)).toEqual(['early', 'acknowledged'])
 })
 
-test.each([1_500, 20_000])('a recovery gets all entries although each frame of them takes %d ms', (frameMs) => {
+test.each([1_500, 20_000])('a recovery gets all entries although each frame of them takes %d ms', { tags: ['slow'] }, (frameMs) => {
   const cluster = new Cluster('narrow')
   const options = { durable: false, timing: { recoveryTimeout: 2_000 } }
   cluster.add('a', options)

@@ -141,7 +141,7 @@ const fleets = fc
   )
   .map((members) => members.map((member, i) => ({ ...membersOf('a')[0], ...member, peerId: `${i}`, isVoter: i === 0 || member.isVoter })))
 
-test('the choice ignores the order of members, keeps to its limits, and comes to rest', () => {
+test('the choice ignores the order of members, keeps to its limits, and comes to rest', { tags: ['slow'] }, () => {
   fc.assert(
     fc.property(fleets, fc.constantFrom(undefined, 1, 2, 3, 4, 5), (fleet, replicas) => {
       const choose = (members) => chooseVoters(members, policyOf({ replicas })).voters

@@ -27,7 +27,7 @@ describe.each([
   ['0.11.0', previous, current],
   ['this version, beside 0.11.0,', current, previous],
 ])('a member of %s leads members of both versions', (what, leading, other) => {
-  it('each call of a burst has its own index and reply, also if the leader is killed', () =>
+  it('each call of a burst has its own index and reply, also if the leader is killed', { tags: ['slow'] }, () =>
     play<Part>(what, 'disk', journal, async (group) => {
       const [leader, ...followers] = [
         await group.add(leading),
@@ -47,25 +47,29 @@ describe.each([
       for (const line of group.places.flatMap((place) => linesOf(place, 'calm'))) group.expected.add(line)
       for (const line of followers.flatMap((place) => linesOf(place, 'cut'))) group.expected.add(line)
       await group.merged()
-    }))
-
-  it.each(['Map', 'PriorityQueue'] as const)('a %s reaches a newcomer by snapshot after a burst, and merges after a fork', (kind) =>
-    play(`${what} ${kind}`, 'memory', KINDS[kind], async (group) => {
-      const [first, , last] = await group.begin(leading)
-      const lines = linesOf(first, 'burst')
-      await Promise.all(lines.map((line) => running(first).write(line)))
-      for (const line of lines) group.expected.add(line)
-      await group.replace(last, other, 'closed')
-      await group.merged()
-      const heal = await group.fork([last])
-      await diverge(group, [first, last])
-      heal()
-      await group.merged()
     }),
+  )
+
+  it.each(['Map', 'PriorityQueue'] as const)(
+    'a %s reaches a newcomer by snapshot after a burst, and merges after a fork',
+    { tags: ['slow'] },
+    (kind) =>
+      play(`${what} ${kind}`, 'memory', KINDS[kind], async (group) => {
+        const [first, , last] = await group.begin(leading)
+        const lines = linesOf(first, 'burst')
+        await Promise.all(lines.map((line) => running(first).write(line)))
+        for (const line of lines) group.expected.add(line)
+        await group.replace(last, other, 'closed')
+        await group.merged()
+        const heal = await group.fork([last])
+        await diverge(group, [first, last])
+        heal()
+        await group.merged()
+      }),
   )
 })
 
-it('members of 0.11.0 apply a trim like this version, and continue in the trimmed session', () =>
+it('members of 0.11.0 apply a trim like this version, and continue in the trimmed session', { tags: ['slow'] }, () =>
   play<Part>('trim', 'disk', journal, async (group) => {
     const [leader, client] = [await group.add(current), await group.add(previous), await group.add(previous)]
     await (await group.settled()).group.transferLeadership(leader.endpoint.id)
@@ -81,4 +85,5 @@ it('members of 0.11.0 apply a trim like this version, and continue in the trimme
     for (const line of lines) group.expected.add(line)
     await group.merged()
     expect(group.places.flatMap(({ warnings }) => warnings)).toEqual([])
-  }))
+  }),
+)

@@ -25,7 +25,7 @@ async function startWork({ db, program, endpoint }) {
   }
 }
 
-it('clients of both releases work while their replicas are upgraded and rolled back', async () => {
+it('clients of both releases work while their replicas are upgraded and rolled back', { tags: ['slow'] }, async () => {
   await using mixed = new MixedGroup('clients', 'disk', join)
   const { world } = mixed
   const replicas = [await mixed.add(previous), await mixed.add(previous), await mixed.add(previous)]

@@ -18,7 +18,7 @@ async function start(group: Fleet, storage: 'disk' | 'memory', programs: readonl
   return places
 }
 
-it('three disks are upgraded and rolled back under writes beside pods of both releases, which never vote', () =>
+it('three disks are upgraded and rolled back under writes beside pods of both releases, which never vote', { tags: ['slow'] }, () =>
   play('fleet', 'disk', database, async (group) => {
     const disks = await start(group, 'disk', [previous, previous, previous])
     await group.settled()
@@ -35,9 +35,10 @@ it('three disks are upgraded and rolled back under writes beside pods of both re
     }
     await writers.finish()
     expect(writers.acknowledged.size).toBeGreaterThan(100)
-  }))
+  }),
+)
 
-it('disks of both releases keep their values against upgraded pods that were back first, and agree', () =>
+it('disks of both releases keep their values against upgraded pods that were back first, and agree', { tags: ['slow'] }, () =>
   play('pods first', 'disk', database, async (group) => {
     const programs = [previous, current, previous]
     const disks = await start(group, 'disk', programs)
@@ -49,4 +50,5 @@ it('disks of both releases keep their values against upgraded pods that were bac
     for (const [i, place] of disks.entries()) await group.start(place, programs[i]!)
     await group.merged()
     for (const place of group.places) expect(Object.fromEntries(cartOf(place).entries())).toEqual({ kim: 'tea', lee: 'rice' })
-  }))
+  }),
+)

@@ -9,7 +9,7 @@ import { play } from './upgrade.ts'
 const { members, lines, token } = JSON.parse(readFileSync(STORES, 'utf8')) as Omit<StoredGroup, 'kind'> & { token: number }
 const PARTS = ['snapshot', 'tail']
 
-it('members of this version open a database of 0.6.0 whole, also after a restart', () =>
+it('members of this version open a database of 0.6.0 whole, also after a restart', { tags: ['slow'] }, () =>
   play('format 5', 'disk', database, async (group) => {
     for (const files of members) {
       const place = await nextPlace(group)
@@ -33,4 +33,5 @@ it('members of this version open a database of 0.6.0 whole, also after a restart
       }
       for (const place of group.places) await group.replace(place, current, 'killed')
     }
-  }))
+  }),
+)

@@ -47,7 +47,7 @@ it.each([
   ['compatibleWith 0.10 and a follower of 0.11.0', 4, [current, previous, current].map(held)],
   ['compatibleWith 0.10 and a leader of 0.11.0', 4, [previous, current, current].map(held)],
   ['five voters', 4, [current, current, current, current, current]],
-])("with %s, a follower's write takes one sync and %d hops", (_, hops, programs) =>
+])("with %s, a follower's write takes one sync and %d hops", { tags: ['slow'] }, (_, hops, programs) =>
   withVoters(programs, async ([, follower], world) => expect(await costOf(follower, world)).toEqual({ syncs: 1, hops })),
 )
 

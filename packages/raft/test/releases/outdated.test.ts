@@ -18,7 +18,7 @@ it.each([
   ['0.11.0', 0, previous],
   ['0.12.0', 0, heldBack],
   [undefined, 0, withClients],
-])('a peer whose entry names the release %s causes %d warnings, also if it restarts', (mosaik, count, program) =>
+])('a peer whose entry names the release %s causes %d warnings, also if it restarts', { tags: ['slow'] }, (mosaik, count, program) =>
   play('outdated', 'disk', journal, async (group) => {
     const places = [await group.add(current), await group.add(current)]
     const peer = await group.place()

@@ -11,7 +11,7 @@ it.each([
   ['a raw group of 0.11.0 at level 1', 'memory', 'closed', journal, heldBack],
   ['a Vec of 0.11.0', 'memory', 'killed', KINDS.Vec, previous],
   ['a Map of 0.11.0 at level 1', 'disk', 'closed', KINDS.Map, heldBack],
-] as const)('%s is upgraded, rolled back and upgraded under writes: %s, %s', (what, storage, how, join, old) =>
+] as const)('%s is upgraded, rolled back and upgraded under writes: %s, %s', { tags: ['slow'] }, (what, storage, how, join, old) =>
   play(what, storage, join, async (group) => {
     await group.begin(old)
     await group.add(old, true)
@@ -29,7 +29,7 @@ it.each([
 it.each([
   ['the parent', current, heldBack],
   ['the child', previous, current],
-])('the sides of a fork merge their states when only %s is upgraded', (what, parent, child) =>
+])('the sides of a fork merge their states when only %s is upgraded', { tags: ['slow'] }, (what, parent, child) =>
   play(what, 'disk', KINDS.Vec, async (group) => {
     const [a, , c] = await group.begin(parent)
     await group.replace(c, child, 'closed')

@@ -79,20 +79,24 @@ it.each(changes)('release 0.1.0 refuses a store of its own that this version has
   }
 })
 
-it('a store that release 0.1.0 has begun keeps what either version acknowledged, whatever faults the lives of both meet', async () => {
-  for (let seed = 0; seed < 60; seed++) {
-    const disk = simDisk({ seed })
-    const history = new History()
-    for (const [life, { fileLog }] of [released, released, current, current, current].entries()) {
-      disk.plan(undefined)
-      const store = fileLog('/log', { segmentBytes: 8_192, disk: disk.mount() })
-      await store.open({ owner: 'me' })
-      await history.goOn(store)
-      const call = 1 + ((seed * 7 + life * 13) % 50)
-      disk.plan((seed + life) % 3 === 0 ? { call, cut: true } : { call, error: 'EIO' })
-      await work(store, history, `${seed} ${life}`, { steps: 12 })
-      if ((seed + life) % 2 === 0) disk.cutPower()
-      else disk.killAll()
+it(
+  'a store that release 0.1.0 has begun keeps what either version acknowledged, whatever faults the lives of both meet',
+  { tags: ['slow'] },
+  async () => {
+    for (let seed = 0; seed < 60; seed++) {
+      const disk = simDisk({ seed })
+      const history = new History()
+      for (const [life, { fileLog }] of [released, released, current, current, current].entries()) {
+        disk.plan(undefined)
+        const store = fileLog('/log', { segmentBytes: 8_192, disk: disk.mount() })
+        await store.open({ owner: 'me' })
+        await history.goOn(store)
+        const call = 1 + ((seed * 7 + life * 13) % 50)
+        disk.plan((seed + life) % 3 === 0 ? { call, cut: true } : { call, error: 'EIO' })
+        await work(store, history, `${seed} ${life}`, { steps: 12 })
+        if ((seed + life) % 2 === 0) disk.cutPower()
+        else disk.killAll()
+      }
     }
-  }
-})
+  },
+)

@@ -32,7 +32,7 @@ const wordsOf = (place) => [...new Set(place.run.lines().map((line) => line.spli
 it.each([
   ['0.10.0', unpromising],
   ['0.11.0', previous],
-])('a stray that would win keeps its data beside members of %s, which can restart, and then be upgraded', (_, older) =>
+])('a stray that would win keeps its data beside members of %s, which can restart, and then be upgraded', { tags: ['slow'] }, (_, older) =>
   withStray(current, 60, older, 30, async (group, stray, serving) => {
     await group.world.run(10_000)
     for (const program of [older, current]) {
@@ -54,10 +54,11 @@ it('a stray of the older release that would lose joins the members of the other'
     expect(group.places.map(wordsOf)).toEqual(Array(4).fill(['serving']))
   }))
 
-it('a stray of the current release keeps its data beside older members, although it would lose', () =>
+it('a stray of the current release keeps its data beside older members, although it would lose', { tags: ['slow'] }, () =>
   withStray(current, 30, previous, 60, async (group, stray, serving) => {
     await group.until('explained', () => running(stray).groups.unready()[0]?.reason.includes('is in conflict'))
     await group.world.run(60_000)
     await group.write(serving[0], 'later', 1)
     expect([wordsOf(stray), wordsOf(serving[0])]).toEqual([['stray'], ['serving', 'later']])
-  }))
+  }),
+)

@@ -55,18 +55,22 @@ it("a topic's times outlast a restart from disk", async () => {
   })
 })
 
-it.each([0, 1])('a renewal on side %d of a fork revives no entry on a member at level 1, and raises no level', async (side) => {
-  await using group = new MixedGroup('logout', 'memory', logins)
-  await group.world.run(async () => {
-    for (const program of [current, current, heldBack]) await group.add(program)
-    await (await group.settled()).map.insert('token', 'ann', { ttl: '1h' })
-    await group.settled()
-    const heal = group.cut(group.places.slice(0, 1))
-    await group.world.run('20s')
-    await Promise.all([group.runs[side]!.map.expire('token', '1h'), group.runs[1 - side]!.map.remove('token')])
-    heal()
-    await group.world.run('30s')
-    await group.settled()
-    expect([group.runs.map(({ map }) => map.size), group.runs[0]!.group.level]).toEqual([[0, 0, 0], 1])
-  })
-})
+it.each([0, 1])(
+  'a renewal on side %d of a fork revives no entry on a member at level 1, and raises no level',
+  { tags: ['slow'] },
+  async (side) => {
+    await using group = new MixedGroup('logout', 'memory', logins)
+    await group.world.run(async () => {
+      for (const program of [current, current, heldBack]) await group.add(program)
+      await (await group.settled()).map.insert('token', 'ann', { ttl: '1h' })
+      await group.settled()
+      const heal = group.cut(group.places.slice(0, 1))
+      await group.world.run('20s')
+      await Promise.all([group.runs[side]!.map.expire('token', '1h'), group.runs[1 - side]!.map.remove('token')])
+      heal()
+      await group.world.run('30s')
+      await group.settled()
+      expect([group.runs.map(({ map }) => map.size), group.runs[0]!.group.level]).toEqual([[0, 0, 0], 1])
+    })
+  },
+)

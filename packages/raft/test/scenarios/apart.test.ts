@@ -5,7 +5,7 @@ import type { Node } from '../group/world.ts'
 /** Returns the peers in a node's latest `apart` event. */
 const apartFrom = ({ told }: Node): readonly string[] => told.flatMap((event) => (event.type === 'apart' ? [event.peers] : [])).at(-1) ?? []
 
-it('two lineages that cannot connect emit apart, and merge when a route opens', async () => {
+it('two lineages that cannot connect emit apart, and merge when a route opens', { tags: ['slow'] }, async () => {
   await using world = new GroupWorld('apart')
   // A node outside the group relays the catalog entries of both sides.
   const messenger = await world.node()
@@ -24,7 +24,7 @@ it('two lineages that cannot connect emit apart, and merge when a route opens', 
   await world.until(() => apartFrom(one).length + apartFrom(other).length === 0, 'nobody is apart any more')
 })
 
-it('a stopped node is not reported as apart', async () => {
+it('a stopped node is not reported as apart', { tags: ['slow'] }, async () => {
   await using world = new GroupWorld('gone')
   const nodes = await world.voters(3)
   world.crash(nodes[2]!)
@@ -32,7 +32,7 @@ it('a stopped node is not reported as apart', async () => {
   expect(world.nodes.flatMap(({ told }) => told.filter(({ type }) => type === 'apart'))).toEqual([])
 })
 
-it('a node that has left the group but stays in the network is not reported as apart', async () => {
+it('a node that has left the group but stays in the network is not reported as apart', { tags: ['slow'] }, async () => {
   await using world = new GroupWorld('left')
   const nodes = await world.voters(3)
   await world.run(nodes[2]!.group.close())

@@ -33,7 +33,7 @@ describe('a late joiner', () => {
 
   it(
     'catches up by snapshot when the log is pruned, whichever of its sources dies; all die, and one returns',
-    { timeout: 60_000 },
+    { tags: ['slow'], timeout: 60_000 },
     async () => {
       await using world = new GroupWorld('snapshot')
       const stores: LogStore[] = [memoryLog(), memoryLog(), memoryLog()]
@@ -78,7 +78,7 @@ describe('a late joiner', () => {
 })
 
 describe('bounds', () => {
-  it('many idle groups cost a pair of nodes no more heartbeats than one, and stay up', async () => {
+  it('many idle groups cost a pair of nodes no more heartbeats than one, and stay up', { tags: ['slow'] }, async () => {
     const traffic = async (groups: number): Promise<number> => {
       await using world = new GroupWorld('idle')
       const metrics = createMetrics()

@@ -86,7 +86,7 @@ it('a server with a disk and its client: the server votes alone, and goes on wha
   expect(server.machine.lines).toEqual(['one', 'two'])
 })
 
-it('beside three durable members no in-memory member votes, even one that joined first', async () => {
+it('beside three durable members no in-memory member votes, even one that joined first', { tags: ['slow'] }, async () => {
   await using cluster = await start('three disks', { preset: 'fast' })
   for (let i = 0; i < 3; i++) await cluster.add()
   await cluster.settled()
@@ -102,7 +102,7 @@ it('beside three durable members no in-memory member votes, even one that joined
   expect(leader.machine.lines).toEqual(['before', 'after'])
 })
 
-it('with voters: durable, in-memory members never bootstrap or vote, and wait for the durable ones', async () => {
+it('with voters: durable, in-memory members never bootstrap or vote, and wait for the durable ones', { tags: ['slow'] }, async () => {
   await using cluster = await start('durable voters', { preset: 'fast', voters: 'durable' })
   const clients = [await cluster.add(), await cluster.add({ preference: { reluctant: 3 } })]
   expect(await cluster.run(outcome(clients[0]!.group.execute('nobody takes it', { timeout: '20s' })))).toBe('ERR_OFFLINE')

@@ -79,7 +79,7 @@ async function start(options = {}) {
 }
 
 describe('old machines that return after a recovery', () => {
-  it.each([1, 2])('join if they have no command of their own (%d of them)', async (count) => {
+  it.each([1, 2])('join if they have no command of their own (%d of them)', { tags: ['slow'] }, async (count) => {
     const rig = await start()
     const { old, heirs } = await rig.recovered()
     await rig.restart(old.slice(0, count))
@@ -87,20 +87,24 @@ describe('old machines that return after a recovery', () => {
     expect(rig.warnings.join()).not.toContain('conflict')
   })
 
-  it.each([0, 1])('join a survivor without a leader, although they write at their start (%d commands since)', async (count) => {
-    const rig = await start()
-    const { old, heirs } = await rig.recovered({ count })
-    rig.crash(heirs.slice(1))
-    await rig.cluster.until(() => heirs[0].group.leader === undefined, 'the loss of the leader')
-    await rig.restart(old)
-    const writes = Promise.all(old.map(({ group }) => outcome(group.execute('start', { timeout: '5m' }))))
-    await rig.cluster.until(() => old.every(({ group }) => group.lineage === heirs[0].group.lineage), 'the move')
-    await rig.cluster.restart(heirs[1])
-    await rig.ready(rig.cluster.running)
-    await rig.cluster.run(writes)
-    expect((await rig.cluster.converged()).machine.lines.filter((line) => line !== 'start')).toHaveLength(3 + count)
-    expect(rig.warnings.join()).not.toMatch(/conflict|discards/)
-  })
+  it.each([0, 1])(
+    'join a survivor without a leader, although they write at their start (%d commands since)',
+    { tags: ['slow'] },
+    async (count) => {
+      const rig = await start()
+      const { old, heirs } = await rig.recovered({ count })
+      rig.crash(heirs.slice(1))
+      await rig.cluster.until(() => heirs[0].group.leader === undefined, 'the loss of the leader')
+      await rig.restart(old)
+      const writes = Promise.all(old.map(({ group }) => outcome(group.execute('start', { timeout: '5m' }))))
+      await rig.cluster.until(() => old.every(({ group }) => group.lineage === heirs[0].group.lineage), 'the move')
+      await rig.cluster.restart(heirs[1])
+      await rig.ready(rig.cluster.running)
+      await rig.cluster.run(writes)
+      expect((await rig.cluster.converged()).machine.lines.filter((line) => line !== 'start')).toHaveLength(3 + count)
+      expect(rig.warnings.join()).not.toMatch(/conflict|discards/)
+    },
+  )
 
   /** The survivor has the last command, but has not learnt that it is committed. */
   async function recoverWithStaleCommit(rig, extra) {
@@ -120,7 +124,7 @@ describe('old machines that return after a recovery', () => {
     return { old: [leader, other], heirs }
   }
 
-  it("join although the survivor's commit index was stale", async () => {
+  it("join although the survivor's commit index was stale", { tags: ['slow'] }, async () => {
     const rig = await start({ latency: 2, retention: { entries: 1 } })
     const { old, heirs } = await recoverWithStaleCommit(rig, 0)
     await rig.write(heirs[0], 'recovered')
@@ -128,7 +132,7 @@ describe('old machines that return after a recovery', () => {
     await rig.expectServing([...old, ...heirs], ['before', 'last', 'recovered'])
   })
 
-  it('take the members of a recovery that has had no command', async () => {
+  it('take the members of a recovery that has had no command', { tags: ['slow'] }, async () => {
     const rig = await start({ latency: 2, retention: { entries: 1 } })
     const { old, heirs } = await recoverWithStaleCommit(rig, 2)
     rig.crash(heirs)
@@ -138,26 +142,30 @@ describe('old machines that return after a recovery', () => {
     await rig.expectServing([...heirs, ...old], ['before', 'last', 'extra'])
   })
 
-  it.each([1, 2])('wait with commands that the survivor lacked, and the service can be rolled out (%d of them)', async (count) => {
-    const rig = await start()
-    const { old, heirs } = await rig.recovered({ extra: 30 })
-    const expectUndisturbed = rig.watch(heirs)
-    await rig.restart(old.slice(0, count))
-    await rig.expectWaiting(old.slice(0, count))
-    expectUndisturbed()
-    expect(old[0].group.status().missing).toContain('may never have been acknowledged')
-    for (const member of heirs) {
-      await rig.cluster.leave(member)
-      await rig.cluster.restart(member)
-      await rig.cluster.until(() => isReady(member), 'readiness', '10s')
-    }
-    await rig.expectServing(heirs, ['before', 'recovered'])
-    rig.crash(heirs)
-    await rig.restart(old.slice(count))
-    await rig.expectServing(old, ['before', 'extra'])
-  })
+  it.each([1, 2])(
+    'wait with commands that the survivor lacked, and the service can be rolled out (%d of them)',
+    { tags: ['slow'] },
+    async (count) => {
+      const rig = await start()
+      const { old, heirs } = await rig.recovered({ extra: 30 })
+      const expectUndisturbed = rig.watch(heirs)
+      await rig.restart(old.slice(0, count))
+      await rig.expectWaiting(old.slice(0, count))
+      expectUndisturbed()
+      expect(old[0].group.status().missing).toContain('may never have been acknowledged')
+      for (const member of heirs) {
+        await rig.cluster.leave(member)
+        await rig.cluster.restart(member)
+        await rig.cluster.until(() => isReady(member), 'readiness', '10s')
+      }
+      await rig.expectServing(heirs, ['before', 'recovered'])
+      rig.crash(heirs)
+      await rig.restart(old.slice(count))
+      await rig.expectServing(old, ['before', 'extra'])
+    },
+  )
 
-  it('join when the operator has emptied them', async () => {
+  it('join when the operator has emptied them', { tags: ['slow'] }, async () => {
     const rig = await start()
     const { old, heirs } = await rig.recovered({ extra: 1 })
     await rig.restart(old)
@@ -167,18 +175,22 @@ describe('old machines that return after a recovery', () => {
     await rig.expectServing([...old, ...heirs], ['before', 'recovered'])
   })
 
-  it('wait, and so does a survivor with more commands and no leader, if they have written before they meet it', async () => {
-    const rig = await start()
-    const { old, heirs } = await rig.recovered({ count: 30 })
-    rig.crash(heirs)
-    await rig.restart(old)
-    await rig.ready(old)
-    await rig.write(old[0], 'extra')
-    await rig.restart(heirs.slice(0, 1))
-    await rig.expectWaiting([...old, heirs[0]])
-  })
+  it(
+    'wait, and so does a survivor with more commands and no leader, if they have written before they meet it',
+    { tags: ['slow'] },
+    async () => {
+      const rig = await start()
+      const { old, heirs } = await rig.recovered({ count: 30 })
+      rig.crash(heirs)
+      await rig.restart(old)
+      await rig.ready(old)
+      await rig.write(old[0], 'extra')
+      await rig.restart(heirs.slice(0, 1))
+      await rig.expectWaiting([...old, heirs[0]])
+    },
+  )
 
-  it('do not stop a recovered side that has only just become ready', async () => {
+  it('do not stop a recovered side that has only just become ready', { tags: ['slow'] }, async () => {
     const rig = await start()
     const { old, heirs } = await rig.recovered({ extra: 30 })
     rig.crash(heirs)
@@ -190,7 +202,7 @@ describe('old machines that return after a recovery', () => {
   })
 })
 
-it('after a partition with a recovery, the side that was given up stops serving, and keeps its data', async () => {
+it('after a partition with a recovery, the side that was given up stops serving, and keeps its data', { tags: ['slow'] }, async () => {
   const rig = await start()
   const [survivor, ...old] = await rig.found(3, 'before', 3)
   const heirs = [survivor, await rig.cluster.add()]
@@ -225,7 +237,7 @@ it('two recoveries that have given each other up both keep serving, and warn', a
 })
 
 describe('beside a service', () => {
-  it.each([1, 3])('%d directories of an abandoned recovery wait', async (count) => {
+  it.each([1, 3])('%d directories of an abandoned recovery wait', { tags: ['slow'] }, async (count) => {
     const rig = await start()
     const { old, heirs } = await rig.recovered()
     rig.crash(heirs)
@@ -242,22 +254,26 @@ describe('beside a service', () => {
     [1, 5],
     [1, 60],
     [3, 60],
-  ])('an unrelated directory with replicas: %d and %d commands waits, also with an empty replica', async (replicas, count) => {
-    const rig = await start()
-    const [stray] = await rig.stray(1, count)
-    const serving = await rig.found(3, 'serving', 30)
-    const expectUndisturbed = rig.watch(serving)
-    await rig.cluster.restart(stray, { replicas })
-    await rig.expectWaiting([stray])
-    const added = await rig.cluster.add({ existing: true })
-    for (const { endpoint } of serving) rig.cluster.world.shapePath(added.endpoint, endpoint, { latency: 50 })
-    await rig.expectWaiting([stray])
-    expectUndisturbed()
-    await rig.expectServing(serving, ['serving'])
-    expect(wordsOf(stray)).toEqual(['stray'])
-  })
+  ])(
+    'an unrelated directory with replicas: %d and %d commands waits, also with an empty replica',
+    { tags: ['slow'] },
+    async (replicas, count) => {
+      const rig = await start()
+      const [stray] = await rig.stray(1, count)
+      const serving = await rig.found(3, 'serving', 30)
+      const expectUndisturbed = rig.watch(serving)
+      await rig.cluster.restart(stray, { replicas })
+      await rig.expectWaiting([stray])
+      const added = await rig.cluster.add({ existing: true })
+      for (const { endpoint } of serving) rig.cluster.world.shapePath(added.endpoint, endpoint, { latency: 50 })
+      await rig.expectWaiting([stray])
+      expectUndisturbed()
+      await rig.expectServing(serving, ['serving'])
+      expect(wordsOf(stray)).toEqual(['stray'])
+    },
+  )
 
-  it('a wrong side that has started first and alone serves, and the right one waits with its data', async () => {
+  it('a wrong side that has started first and alone serves, and the right one waits with its data', { tags: ['slow'] }, async () => {
     const rig = await start()
     const right = await rig.found(3, 'right', 60)
     rig.crash(right)
@@ -275,7 +291,7 @@ describe('all replicas restart', () => {
     [1, 5],
     [3, 5],
     [3, 60],
-  ])('and become ready beside one directory of %d unrelated ones with %d commands', async (size, count) => {
+  ])('and become ready beside one directory of %d unrelated ones with %d commands', { tags: ['slow'] }, async (size, count) => {
     const rig = await start()
     const [stray] = await rig.stray(size, count)
     const serving = await rig.found(3, 'serving', 30)
@@ -289,7 +305,7 @@ describe('all replicas restart', () => {
   it.each([
     ['observers', { preference: 'observer' }],
     ['learners', {}],
-  ])('and become ready beside %s with old copies', async (_, own) => {
+  ])('and become ready beside %s with old copies', { tags: ['slow'] }, async (_, own) => {
     const rig = await start()
     const earlier = await rig.found(3, 'stray', 60)
     const copies = [await rig.cluster.add(own), await rig.cluster.add(own), await rig.cluster.add({ ...own, storage: 'memory' })]
@@ -304,7 +320,7 @@ describe('all replicas restart', () => {
     await rig.expectWaiting(copies)
   })
 
-  it.each([0, 1])('and wait beside a conflicting majority, until side %d stops', async (stopped) => {
+  it.each([0, 1])('and wait beside a conflicting majority, until side %d stops', { tags: ['slow'] }, async (stopped) => {
     const rig = await start()
     const sides = [(await rig.stray(3, 5)).slice(1), await rig.found(3, 'serving', 30)]
     rig.crash(sides[1])
@@ -314,7 +330,7 @@ describe('all replicas restart', () => {
     await rig.expectServing(sides[1 - stopped], [stopped === 0 ? 'serving' : 'stray'])
   })
 
-  it('and wait beside one directory of their own used recovery, until it stops', async () => {
+  it('and wait beside one directory of their own used recovery, until it stops', { tags: ['slow'] }, async () => {
     const rig = await start()
     const { old, heirs } = await rig.recovered({ extra: 30 })
     rig.crash(heirs)
@@ -324,7 +340,7 @@ describe('all replicas restart', () => {
     await rig.expectServing(old, ['before', 'extra'])
   })
 
-  it.each([1, 2, 3])('no race picks one of two single directories (seed %d)', async (seed) => {
+  it.each([1, 2, 3])('no race picks one of two single directories (seed %d)', { tags: ['slow'] }, async (seed) => {
     const rig = await start({ seed })
     const both = [...(await rig.stray(1, 5)), ...(await rig.stray(1, 30))]
     await rig.cluster.add({ key: groupKey('a node through which they meet'), replicas: 1 })
@@ -341,7 +357,7 @@ describe('a backup', () => {
     return backup
   }
 
-  it.each([1, 3])('takes a lineage without commands (replicas: %d)', async (replicas) => {
+  it.each([1, 3])('takes a lineage without commands (replicas: %d)', { tags: ['slow'] }, async (replicas) => {
     const rig = await start()
     const restored = await rig.found(1, '', 0, { restore: await backupOf(rig, 'saved') })
     rig.crash(restored)
@@ -350,7 +366,7 @@ describe('a backup', () => {
     await rig.expectServing([...empty, ...restored], ['saved'])
   })
 
-  it('is not dropped for a lineage with commands', async () => {
+  it('is not dropped for a lineage with commands', { tags: ['slow'] }, async () => {
     const rig = await start()
     const restored = await rig.found(1, '', 0, { restore: await backupOf(rig, 'saved') })
     rig.crash(restored)
@@ -361,7 +377,7 @@ describe('a backup', () => {
     await rig.expectServing(serving, ['serving'])
   })
 
-  it('joins a lineage that has started from the same backup, also when its own log is pruned', async () => {
+  it('joins a lineage that has started from the same backup, also when its own log is pruned', { tags: ['slow'] }, async () => {
     const rig = await start({ retention: { entries: 1 } })
     const restore = await backupOf(rig, 'saved')
     const unused = await rig.found(3, '', 0, { restore })
@@ -391,7 +407,7 @@ describe('voters that return with their keys and without their stores', () => {
     return { rig, stale, others, volumes }
   }
 
-  it.each([{}, { resubmit: true }, { quorum: 1 }])('are awaited until their volumes are back (%o)', async (options) => {
+  it.each([{}, { resubmit: true }, { quorum: 1 }])('are awaited until their volumes are back (%o)', { tags: ['slow'] }, async (options) => {
     const { rig, stale, others, volumes } = await withoutTwoVolumes(options)
     rig.crash(others)
     for (const [i, { disk }] of others.entries()) {
@@ -402,7 +418,7 @@ describe('voters that return with their keys and without their stores', () => {
     await rig.expectServing([stale, ...others], ['before', 'later'])
   })
 
-  it('are replaced by recover()', async () => {
+  it('are replaced by recover()', { tags: ['slow'] }, async () => {
     const { rig, stale, others } = await withoutTwoVolumes()
     await rig.cluster.run(others[0].group.recover())
     await rig.expectServing([stale, ...others], ['before'])

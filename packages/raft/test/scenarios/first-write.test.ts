@@ -24,20 +24,24 @@ describe('the first write of a group', () => {
     ['observer', 300],
     ['normal', 1_500],
     ['normal', 300],
-  ] as const)('is not postponed by others that join one after the other: %s, every %i ms', async (preference, every) => {
-    await using cluster = await world(`joining ${preference} ${every}`)
-    const node = await cluster.add()
-    let at = 0
-    void node.group.execute('first', { timeout: '1m' }).then(() => (at = cluster.now))
-    while (at === 0 && cluster.now < 20_000) {
-      await cluster.add({ preference })
-      await cluster.pass(every)
-    }
-    expect(at).toBeGreaterThan(0)
-    expect(at).toBeLessThan(BOOTSTRAP_MS + 500)
-    await cluster.converged()
-    expect(node.machine.lines).toEqual(['first'])
-  })
+  ] as const)(
+    'is not postponed by others that join one after the other: %s, every %i ms',
+    { tags: ['slow'] },
+    async (preference, every) => {
+      await using cluster = await world(`joining ${preference} ${every}`)
+      const node = await cluster.add()
+      let at = 0
+      void node.group.execute('first', { timeout: '1m' }).then(() => (at = cluster.now))
+      while (at === 0 && cluster.now < 20_000) {
+        await cluster.add({ preference })
+        await cluster.pass(every)
+      }
+      expect(at).toBeGreaterThan(0)
+      expect(at).toBeLessThan(BOOTSTRAP_MS + 500)
+      await cluster.converged()
+      expect(node.machine.lines).toEqual(['first'])
+    },
+  )
 
   it('takes less than half a second in a network that has been up for a while', async () => {
     await using cluster = await world('known')
@@ -51,7 +55,7 @@ describe('the first write of a group', () => {
     }
   })
 
-  it('bootstraps one lineage, even if all members join at once in an established network', async () => {
+  it('bootstraps one lineage, even if all members join at once in an established network', { tags: ['slow'] }, async () => {
     let forks = 0
     for (let seed = 0; seed < 10; seed++) {
       await using cluster = await world(`at once ${seed}`)

@@ -172,7 +172,7 @@ it('each condition resolves when it holds', async () => {
   expect(await waits).toEqual(['ERR_CLOSED', 'ERR_CLOSED'])
 })
 
-it('a reader of events that is too slow is told how many it has missed', async () => {
+it('a reader of events that is too slow is told how many it has missed', { tags: ['slow'] }, async () => {
   await using world = new GroupWorld('lagged')
   const [a, b] = (await world.voters(2)) as [Node, Node]
   const slow = a.group.events()[Symbol.asyncIterator]()

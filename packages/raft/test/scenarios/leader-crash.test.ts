@@ -12,21 +12,25 @@ function subsets(followers: number): readonly (readonly number[])[] {
 }
 
 describe.each(sized([2, 3, 4], [2, 3, 4, 5, 7]))('the leader of %i members is killed right after execute has returned', (size) => {
-  it.each(subsets(size - 1).map((slow) => ({ slow })))('followers $slow are slow: nothing acknowledged is missing', async ({ slow }) => {
-    await using world = new GroupWorld(`crash ${size} ${slow.join()}`)
-    const nodes = await world.voters(size)
-    const leader = await world.run(world.settled(nodes))
-    const followers = nodes.filter((node) => node !== leader)
-    for (const i of slow) world.sim.shapePath(leader.endpoint, followers[i]!.endpoint, { latency: SLOW_MS })
-    const acknowledged = ['first', 'second', 'third']
-    for (const line of acknowledged) {
-      await world.run(leader.group.execute(line))
-      if (line === 'third') world.crash(leader)
-    }
-    expect(await world.sameState(followers)).toEqual(acknowledged)
-    await world.run(followers[0]!.group.execute('after'))
-    expect(await world.sameState(followers)).toEqual([...acknowledged, 'after'])
-  })
+  it.each(subsets(size - 1).map((slow) => ({ slow })))(
+    'followers $slow are slow: nothing acknowledged is missing',
+    { tags: ['slow'] },
+    async ({ slow }) => {
+      await using world = new GroupWorld(`crash ${size} ${slow.join()}`)
+      const nodes = await world.voters(size)
+      const leader = await world.run(world.settled(nodes))
+      const followers = nodes.filter((node) => node !== leader)
+      for (const i of slow) world.sim.shapePath(leader.endpoint, followers[i]!.endpoint, { latency: SLOW_MS })
+      const acknowledged = ['first', 'second', 'third']
+      for (const line of acknowledged) {
+        await world.run(leader.group.execute(line))
+        if (line === 'third') world.crash(leader)
+      }
+      expect(await world.sameState(followers)).toEqual(acknowledged)
+      await world.run(followers[0]!.group.execute('after'))
+      expect(await world.sameState(followers)).toEqual([...acknowledged, 'after'])
+    },
+  )
 })
 
 it('the leader changes between acknowledgement and commit: execute resolves for its own entry only', async () => {

@@ -12,18 +12,22 @@ function kill(world: GroupWorld, victim: Node): void {
 }
 
 describe.each([3, 5])('of %i members the leader is killed, and its connections end with it', (size) => {
-  it.each(Array.from({ length: 10 }, (_, i) => i))(`the next write takes less than ${MAX_MS} ms: seed %i`, async (seed) => {
-    await using world = new GroupWorld(`gone ${size} ${seed}`)
-    const leader = await world.run(world.settled(await world.voters(size)))
-    await world.run(leader.group.execute('before'))
-    if (seed % 2 === 1) await world.run(world.pass(5_000)) // until the group is quiescent
-    const [follower] = world.nodes.filter((node) => node !== leader)
-    const { clock } = follower!.endpoint
-    kill(world, leader)
-    const since = clock.monotonic()
-    await world.run(follower!.group.execute('after'))
-    expect(clock.monotonic() - since).toBeLessThan(MAX_MS)
-  })
+  it.each(Array.from({ length: 10 }, (_, i) => i))(
+    `the next write takes less than ${MAX_MS} ms: seed %i`,
+    { tags: ['slow'] },
+    async (seed) => {
+      await using world = new GroupWorld(`gone ${size} ${seed}`)
+      const leader = await world.run(world.settled(await world.voters(size)))
+      await world.run(leader.group.execute('before'))
+      if (seed % 2 === 1) await world.run(world.pass(5_000)) // until the group is quiescent
+      const [follower] = world.nodes.filter((node) => node !== leader)
+      const { clock } = follower!.endpoint
+      kill(world, leader)
+      const since = clock.monotonic()
+      await world.run(follower!.group.execute('after'))
+      expect(clock.monotonic() - since).toBeLessThan(MAX_MS)
+    },
+  )
 })
 
 it('a leader that is alive is not replaced when a follower loses its connection to it again and again', async () => {

@@ -22,7 +22,7 @@ const consensus = { heartbeatInterval: '10s', electionTimeout: '60s', bootstrapD
 
 it(
   'many commands, a hundred idle groups, a long time: the log is bounded, heartbeats do not grow with the groups',
-  { timeout: 1_800_000 * TIME_FACTOR },
+  { tags: ['slow'], timeout: 1_800_000 * TIME_FACTOR },
   async () => {
     const traffic = async (groups: number, commands: number): Promise<number> => {
       await using world = new GroupWorld('long')

@@ -25,24 +25,28 @@ async function cutFive(world: GroupWorld, leads: 'minority' | 'majority'): Promi
 }
 
 describe('partition 2 | 3, writes on both sides, heal', () => {
-  it.each(['minority', 'majority'] as const)('leader in the %s: the majority continues, and calls in the minority fail', async (leads) => {
-    await using world = new GroupWorld(`short partition ${leads}`)
-    const { leader, majority, minority, heal } = await cutFive(world, leads)
-    const below = minority.map(({ group }, i) => outcome(group.execute(`below ${i}`, { timeout: SHORT_MS - 500 })))
-    const above = await world.run(Promise.all(majority.map(({ group }, i) => group.execute(`above ${i}`))))
-    expect(new Set(above.map(({ reply }) => reply))).toEqual(new Set([2, 3, 4]))
-    for (const told of await world.run(Promise.all(below))) expect(['ERR_UNKNOWN', 'ERR_OFFLINE']).toContain(told)
-    const lineage = leader.group.lineage
-    heal()
-    const lines = await world.sameState(world.nodes)
-    expect(lines.slice(0, 4).toSorted()).toEqual(['above 0', 'above 1', 'above 2', 'before'])
-    // Rejected commands had no effect: the old leader's entries are truncated, and unsent commands stay unsent.
-    expect(lines).toHaveLength(4)
-    for (const { group } of world.nodes) expect(group.lineage).toBe(lineage)
-    if (leads === 'majority') expect(leader.group.isLeader).toBe(true)
-  })
+  it.each(['minority', 'majority'] as const)(
+    'leader in the %s: the majority continues, and calls in the minority fail',
+    { tags: ['slow'] },
+    async (leads) => {
+      await using world = new GroupWorld(`short partition ${leads}`)
+      const { leader, majority, minority, heal } = await cutFive(world, leads)
+      const below = minority.map(({ group }, i) => outcome(group.execute(`below ${i}`, { timeout: SHORT_MS - 500 })))
+      const above = await world.run(Promise.all(majority.map(({ group }, i) => group.execute(`above ${i}`))))
+      expect(new Set(above.map(({ reply }) => reply))).toEqual(new Set([2, 3, 4]))
+      for (const told of await world.run(Promise.all(below))) expect(['ERR_UNKNOWN', 'ERR_OFFLINE']).toContain(told)
+      const lineage = leader.group.lineage
+      heal()
+      const lines = await world.sameState(world.nodes)
+      expect(lines.slice(0, 4).toSorted()).toEqual(['above 0', 'above 1', 'above 2', 'before'])
+      // Rejected commands had no effect: the old leader's entries are truncated, and unsent commands stay unsent.
+      expect(lines).toHaveLength(4)
+      for (const { group } of world.nodes) expect(group.lineage).toBe(lineage)
+      if (leads === 'majority') expect(leader.group.isLeader).toBe(true)
+    },
+  )
 
-  it('a command that waits out the partition is carried out once', async () => {
+  it('a command that waits out the partition is carried out once', { tags: ['slow'] }, async () => {
     await using world = new GroupWorld('patient')
     const { leader, majority, minority, heal } = await cutFive(world, 'minority')
     const patient = minority.map(({ group }, i) => group.execute(`below ${i}`, { timeout: '30s' }))
@@ -56,6 +60,7 @@ describe('partition 2 | 3, writes on both sides, heal', () => {
 
   it.each(['minority', 'majority'] as const)(
     'longer than the recovery timeout, leader in the %s: a history is handed over',
+    { tags: ['slow'] },
     async (leads) => {
       await using world = new GroupWorld(`long partition ${leads}`)
       const { leader, majority, minority, heal } = await cutFive(world, leads)
@@ -86,7 +91,7 @@ describe('partition 2 | 3, writes on both sides, heal', () => {
   )
 })
 
-it('one node suspended for ten seconds, then resumed: no change of leader, nothing lost', async () => {
+it('one node suspended for ten seconds, then resumed: no change of leader, nothing lost', { tags: ['slow'] }, async () => {
   await using world = new GroupWorld('suspended')
   const nodes = await world.voters(5)
   const leader = await world.run(world.settled(nodes))
@@ -104,7 +109,7 @@ it('one node suspended for ten seconds, then resumed: no change of leader, nothi
   expect(leader.group.term).toBe(term)
 })
 
-it('a strong query at a partitioned old leader is rejected, never stale', async () => {
+it('a strong query at a partitioned old leader is rejected, never stale', { tags: ['slow'] }, async () => {
   await using world = new GroupWorld('strong')
   const { leader, majority, heal } = await cutFive(world, 'minority')
   const { index: seen } = await world.run(leader.group.query('size', { consistency: 'weak' }))

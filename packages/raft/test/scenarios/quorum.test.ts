@@ -50,28 +50,32 @@ describe.each([
   })
 })
 
-it.each(['memory', 'durable'] as const)('a minority with the majority of the voters is offline, and resumes (%s)', async (storage) => {
-  await using cluster = await start({ members: 5, quorum: 3, storage, consensus: ONE_VOTER })
-  const leader = await cluster.leader()
-  const { lineage, term } = leader.group
-  const minority = [leader, cluster.members.find((member) => member !== leader)!]
-  cluster.partition(minority)
-  await cluster.run(Promise.all(minority.map(({ group }) => group.when.offline())), { within: '2s' })
-  await cluster.pass('2s')
-  const resignedIn = leader.group.term
-  await cluster.pass('2s')
-  expect(leader.group.term, 'the voter does not elect itself again and again').toBe(resignedIn)
-  expect(missing(leader)).toContain(
-    '1 of 1 voters reachable (1 needed); 2 of 3 members (quorum) reachable, so there is no election or recovery',
-  )
-  const refused = expect(leader.group.execute('refused', BRIEFLY)).rejects
-  await cluster.run(refused.toMatchObject({ code: 'ERR_OFFLINE', message: expect.stringContaining('2 of 3 members (quorum)') }))
-  cluster.heal()
-  await cluster.run(leader.group.execute('after'))
-  expect((await cluster.converged()).machine.lines).toEqual(['after'])
-  expect(lineagesOf(cluster.members)).toEqual([lineage])
-  expect(leader.group.term).toBeGreaterThan(term)
-})
+it.each(['memory', 'durable'] as const)(
+  'a minority with the majority of the voters is offline, and resumes (%s)',
+  { tags: ['slow'] },
+  async (storage) => {
+    await using cluster = await start({ members: 5, quorum: 3, storage, consensus: ONE_VOTER })
+    const leader = await cluster.leader()
+    const { lineage, term } = leader.group
+    const minority = [leader, cluster.members.find((member) => member !== leader)!]
+    cluster.partition(minority)
+    await cluster.run(Promise.all(minority.map(({ group }) => group.when.offline())), { within: '2s' })
+    await cluster.pass('2s')
+    const resignedIn = leader.group.term
+    await cluster.pass('2s')
+    expect(leader.group.term, 'the voter does not elect itself again and again').toBe(resignedIn)
+    expect(missing(leader)).toContain(
+      '1 of 1 voters reachable (1 needed); 2 of 3 members (quorum) reachable, so there is no election or recovery',
+    )
+    const refused = expect(leader.group.execute('refused', BRIEFLY)).rejects
+    await cluster.run(refused.toMatchObject({ code: 'ERR_OFFLINE', message: expect.stringContaining('2 of 3 members (quorum)') }))
+    cluster.heal()
+    await cluster.run(leader.group.execute('after'))
+    expect((await cluster.converged()).machine.lines).toEqual(['after'])
+    expect(lineagesOf(cluster.members)).toEqual([lineage])
+    expect(leader.group.term).toBeGreaterThan(term)
+  },
+)
 
 it('a minority with the majority of the voters joins the lineage in which the others have continued', async () => {
   await using cluster = await start({ quorum: 2, consensus: ONE_VOTER })
@@ -85,7 +89,7 @@ it('a minority with the majority of the voters joins the lineage in which the ot
   expect((await cluster.converged()).machine.lines).toEqual(['majority'])
 })
 
-it('recovery waits for quorum members; a newcomer counts and an observer does not', async () => {
+it('recovery waits for quorum members; a newcomer counts and an observer does not', { tags: ['slow'] }, async () => {
   await using cluster = await start({ members: 5, observers: 1, quorum: 3 })
   const [a, b, ...lost] = cluster.members.slice(0, 5) as [Member, Member, ...Member[]]
   await cluster.run(a.group.execute('before'))

@@ -39,7 +39,7 @@ describe.each(['durable', 'memory'])('with %s logs', (storage) => {
     [1, 2],
     [1, 80],
     [40, 80],
-  ])('a recovery with %d commands beats a parent with %d', async (recent, givenUp) => {
+  ])('a recovery with %d commands beats a parent with %d', { tags: ['slow'] }, async (recent, givenUp) => {
     await using rig = await split({ storage })
     await rig.write(rig.lone, 'recovered', recent)
     await rig.write(rig.old[0], 'given up', givenUp)
@@ -83,7 +83,7 @@ it('of two recoveries, the one with more commands continues', async () => {
   expect(await rig.survivors()).toEqual(['before', 'more'])
 })
 
-it.each([1, 2])('a second recovery keeps the commands of the first when %d old members return', async (count) => {
+it.each([1, 2])('a second recovery keeps the commands of the first when %d old members return', { tags: ['slow'] }, async (count) => {
   await using rig = await split()
   const { cluster, lone, old } = rig
   await rig.write(old[0], 'given up', 5)
@@ -99,27 +99,31 @@ it.each([1, 2])('a second recovery keeps the commands of the first when %d old m
   expect(await rig.survivors()).toEqual(['before', 'recovered'])
 })
 
-it('members in memory that are too few in both lineages gather in the recovered one, although the parent is longer', async () => {
-  await using cluster = await simGroup({ machine: () => new Journal(), seed: 1, replicas: 3, retention: { entries: 8 } })
-  const old = await cluster.settled()
-  const [lone, lost] = cluster.members.filter((each) => each !== old)
-  await cluster.run(old.group.execute('before'))
-  await cluster.converged()
-  const added = await cluster.add()
-  await cluster.converged()
-  const heal = cluster.partition([lone, added])
-  for (let i = 0; i < 80; i++) await cluster.run(old.group.execute('given up'))
-  await cluster.until(() => lone.group.leader === undefined, 'the loss of the leader')
-  await cluster.run(lone.group.recover())
-  await cluster.run(lone.group.execute('recovered'))
-  cluster.crash(lost)
-  cluster.crash(added)
-  await cluster.until(() => lone.group.leader === undefined && old.group.leader === undefined, 'the loss of the leaders')
-  heal()
-  await cluster.until(
-    () => old.group.status().missing.includes('call recover() in both') || old.group.lineage === lone.group.lineage,
-    'the bond',
-  )
-  await cluster.run(Promise.all([lone.group.recover(), old.group.recover()]))
-  expect((await cluster.converged()).machine.lines).toEqual(['before', 'recovered'])
-})
+it(
+  'members in memory that are too few in both lineages gather in the recovered one, although the parent is longer',
+  { tags: ['slow'] },
+  async () => {
+    await using cluster = await simGroup({ machine: () => new Journal(), seed: 1, replicas: 3, retention: { entries: 8 } })
+    const old = await cluster.settled()
+    const [lone, lost] = cluster.members.filter((each) => each !== old)
+    await cluster.run(old.group.execute('before'))
+    await cluster.converged()
+    const added = await cluster.add()
+    await cluster.converged()
+    const heal = cluster.partition([lone, added])
+    for (let i = 0; i < 80; i++) await cluster.run(old.group.execute('given up'))
+    await cluster.until(() => lone.group.leader === undefined, 'the loss of the leader')
+    await cluster.run(lone.group.recover())
+    await cluster.run(lone.group.execute('recovered'))
+    cluster.crash(lost)
+    cluster.crash(added)
+    await cluster.until(() => lone.group.leader === undefined && old.group.leader === undefined, 'the loss of the leaders')
+    heal()
+    await cluster.until(
+      () => old.group.status().missing.includes('call recover() in both') || old.group.lineage === lone.group.lineage,
+      'the bond',
+    )
+    await cluster.run(Promise.all([lone.group.recover(), old.group.recover()]))
+    expect((await cluster.converged()).machine.lines).toEqual(['before', 'recovered'])
+  },
+)

@@ -48,7 +48,7 @@ async function survives(members: number, call: number): Promise<boolean> {
 it.each([
   [1, 1],
   [3, sized(29, 1)],
-])('%d members lose nothing to an error at any disk call and a later power cut', async (members, step) => {
+])('%d members lose nothing to an error at any disk call and a later power cut', { tags: ['slow'] }, async (members, step) => {
   let call = 1
   while (await survives(members, call)) call += step
   expect(call).toBeGreaterThan(30)

@@ -8,16 +8,20 @@ async function withLeader(world: GroupWorld, size: number): Promise<readonly [No
   return [leader, nodes.filter((node) => node !== leader)]
 }
 
-it.each([20, 50, 100, 200])('a follower of two voters misses what is sent for %i ms: it recovers without another command', async (ms) => {
-  await using world = new GroupWorld(`missed ${ms}`)
-  const [leader, [follower]] = await withLeader(world, 2)
-  const heal = world.sim.partition(leader.endpoint, follower!.endpoint, { oneWay: true })
-  const done = leader.group.execute('only one')
-  await world.run(world.pass(ms))
-  heal()
-  await world.run(done)
-  expect(await world.sameState(world.nodes)).toEqual(['only one'])
-})
+it.each([20, 50, 100, 200])(
+  'a follower of two voters misses what is sent for %i ms: it recovers without another command',
+  { tags: ['slow'] },
+  async (ms) => {
+    await using world = new GroupWorld(`missed ${ms}`)
+    const [leader, [follower]] = await withLeader(world, 2)
+    const heal = world.sim.partition(leader.endpoint, follower!.endpoint, { oneWay: true })
+    const done = leader.group.execute('only one')
+    await world.run(world.pass(ms))
+    heal()
+    await world.run(done)
+    expect(await world.sameState(world.nodes)).toEqual(['only one'])
+  },
+)
 
 it('the connection of two voters breaks with a command on it: it is carried out once', async () => {
   await using world = new GroupWorld('broken')
@@ -33,7 +37,7 @@ it('the connection of two voters breaks with a command on it: it is carried out 
   expect(leader.journal.lines).toHaveLength(10)
 })
 
-it('five entries conflict: the log is the same everywhere after the repair', async () => {
+it('five entries conflict: the log is the same everywhere after the repair', { tags: ['slow'] }, async () => {
   await using world = new GroupWorld('conflict')
   const [leader, others] = await withLeader(world, 5)
   await world.run(leader.group.execute('before'))

@@ -7,7 +7,7 @@ const LINE_BYTES = 10_000
 it.each([
   { timing: 'default', consensus: undefined, rate: 30_000 },
   { timing: 'fast', consensus: 'fast' as const, rate: 100_000 },
-])('a follower behind $rate bytes/s catches up at nearly that, with $timing timing', async ({ consensus, rate }) => {
+])('a follower behind $rate bytes/s catches up at nearly that, with $timing timing', { tags: ['slow'] }, async ({ consensus, rate }) => {
   await using world = new GroupWorld(`slow link ${rate}`)
   const nodes = await world.voters(3, consensus === undefined ? { consensus: {} } : { consensus })
   const leader = await world.run(world.settled(nodes))
@@ -25,6 +25,7 @@ it.each([
 
 it.each([1, 3])(
   'a state arrives at nearly the rate of links on which a chunk takes longer than fetchTimeout, from %d members',
+  { tags: ['slow'] },
   async (count) => {
     const [lines, rate] = [500, 40_000]
     const options = { consensus: {}, retention: { entries: 10 } }

@@ -46,7 +46,7 @@ async function start(options = {}) {
 }
 
 describe('a lineage with a leader gives its members to one without', () => {
-  it('if a used recovery has given it up, and it has no command of its own', async () => {
+  it('if a used recovery has given it up, and it has no command of its own', { tags: ['slow'] }, async () => {
     const { cluster, write, addThree, survivors, warnings } = await start()
     const [lone, ...old] = await addThree()
     await write(lone, 'before', 3)
@@ -64,7 +64,7 @@ describe('a lineage with a leader gives its members to one without', () => {
     expect(warnings.join()).not.toContain('discards')
   })
 
-  it('without replicas, if a used recovery has given it up, although it has 30 more commands', async () => {
+  it('without replicas, if a used recovery has given it up, although it has 30 more commands', { tags: ['slow'] }, async () => {
     const { cluster, write, addThree, survivors, warnings } = await start({ replicas: undefined })
     const [lone, ...old] = await addThree()
     await write(lone, 'before', 3)
@@ -85,7 +85,7 @@ describe('a lineage with a leader gives its members to one without', () => {
     expect(warnings.filter((line) => line.includes('discards'))).toEqual(Array(2).fill(expect.stringContaining('That is expected')))
   })
 
-  it.each([1, 40])('if it has no command, and the other has %d', async (count) => {
+  it.each([1, 40])('if it has no command, and the other has %d', { tags: ['slow'] }, async (count) => {
     const { cluster, addThree, single, survivors, warnings } = await start()
     const old = await single('old', count)
     await addThree()
@@ -103,7 +103,7 @@ describe('a stray directory', () => {
       /in conflict.* 30 commands, and serves.* 60 commands, and waits/,
     ],
     [undefined, /keeps its Raft log .* 60 commands.*To keep the serving.*To keep the data of this/, /has another Raft log/],
-  ])('that would win waits, and both sides say how to choose (replicas: %s)', async (replicas, reason, warning) => {
+  ])('that would win waits, and both sides say how to choose (replicas: %s)', { tags: ['slow'] }, async (replicas, reason, warning) => {
     const { cluster, write, addThree, warnings } = await start({ replicas })
     const [stray, ...others] = await addThree()
     await write(stray, 'stray', 60)
@@ -126,7 +126,7 @@ describe('a stray directory', () => {
     expect(warnings.join()).not.toMatch(/discards|has not finished|have not fetched/)
   })
 
-  it('is chosen by starting the others empty', async () => {
+  it('is chosen by starting the others empty', { tags: ['slow'] }, async () => {
     const { cluster, write, addThree, single, survivors } = await start()
     const stray = await single('stray', 60)
     const serving = await addThree()
@@ -160,24 +160,28 @@ it('an empty lineage loses a merge, although only its log is pruned', async () =
   expect(await survivors()).toEqual(['old'])
 })
 
-it('members in memory without a leader gather in the lineage that would win, although the other has a longer log', async () => {
-  const { cluster, write, addThree, survivors } = await start({ storage: 'memory', retention: { entries: 1_000 } })
-  const [full, ...first] = await addThree()
-  await cluster.run(full.group.executeMany(Array(50).fill('many')))
-  await write(full, 'many', 1)
-  for (const member of first) cluster.crash(member)
-  const heal = cluster.partition(full)
-  const [long, ...second] = await addThree()
-  await write(long, 'few', 20)
-  for (const member of second) cluster.crash(member)
-  await cluster.until(() => long.group.leader === undefined, 'the loss of the leader')
-  heal()
-  await cluster.until(() => long.group.lineage === full.group.lineage, 'the move', '2m')
-  await cluster.add()
-  expect(await survivors()).toEqual(['many'])
-})
+it(
+  'members in memory without a leader gather in the lineage that would win, although the other has a longer log',
+  { tags: ['slow'] },
+  async () => {
+    const { cluster, write, addThree, survivors } = await start({ storage: 'memory', retention: { entries: 1_000 } })
+    const [full, ...first] = await addThree()
+    await cluster.run(full.group.executeMany(Array(50).fill('many')))
+    await write(full, 'many', 1)
+    for (const member of first) cluster.crash(member)
+    const heal = cluster.partition(full)
+    const [long, ...second] = await addThree()
+    await write(long, 'few', 20)
+    for (const member of second) cluster.crash(member)
+    await cluster.until(() => long.group.leader === undefined, 'the loss of the leader')
+    heal()
+    await cluster.until(() => long.group.lineage === full.group.lineage, 'the move', '2m')
+    await cluster.add()
+    expect(await survivors()).toEqual(['many'])
+  },
+)
 
-it('without replicas, the members of an ended lineage join no stranger that they would beat', async () => {
+it('without replicas, the members of an ended lineage join no stranger that they would beat', { tags: ['slow'] }, async () => {
   const { cluster, write, addThree, single } = await start({ replicas: undefined })
   const winner = await single('winner', 60)
   const loser = await single('loser', 40)

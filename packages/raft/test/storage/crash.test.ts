@@ -56,7 +56,7 @@ describe('a fault at the n-th call of the disk, for every n', () => {
     ['ENOSPC', (call) => ({ call, error: 'ENOSPC' })],
   ]
   for (const [name, fault] of faults) {
-    it(`${name}: every acknowledged write survives, and no write is partly applied`, async () => {
+    it(`${name}: every acknowledged write survives, and no write is partly applied`, { tags: ['slow'] }, async () => {
       const seed = `fault ${name}`
       const calls = await callsOf(seed)
       expect(calls).toBeGreaterThan(100)
@@ -145,7 +145,7 @@ describe('corruption is detected', () => {
 
   for (const clean of [true, false]) {
     const kind = clean ? 'closed' : 'killed'
-    it(`any flipped bit in the files of a store that was ${kind}`, async () => {
+    it(`any flipped bit in the files of a store that was ${kind}`, { tags: ['slow'] }, async () => {
       const { disk, history } = await small(clean)
       const last = history.moments.length - 1
       const seen = { refused: 0, whole: 0 }
@@ -166,7 +166,7 @@ describe('corruption is detected', () => {
       if (clean) expect(seen.whole).toBe(0) // In a killed store, the flipped bit may have been in preallocated space.
     })
 
-    it(`any cut in the last 4 KiB of the log of a store that was ${kind}`, async () => {
+    it(`any cut in the last 4 KiB of the log of a store that was ${kind}`, { tags: ['slow'] }, async () => {
       const { disk, history } = await small(clean)
       const last = history.moments.length - 1
       const path = disk.paths().findLast((name) => name.endsWith('.seg')) as string

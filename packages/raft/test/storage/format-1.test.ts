@@ -82,7 +82,7 @@ describe('a store that the first release has written', () => {
   })
 })
 
-it('one flipped bit in the last frame of a store of format 1 is refused, also among zeros', async () => {
+it('one flipped bit in the last frame of a store of format 1 is refused, also among zeros', { tags: ['slow'] }, async () => {
   const { owner, files } = stored('killed')
   const path = `${DIRECTORY}/log-0000000001.seg`
   const bytes = Buffer.from(files[path] as string, 'base64')

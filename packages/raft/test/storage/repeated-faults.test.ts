@@ -28,7 +28,7 @@ function faultOf({ kind, call }: Life): DiskFault | undefined {
   return kind === 'cut' ? { call, cut: true } : { call, error: kind }
 }
 
-it('a store that is reopened many times, each time with a fault, keeps every acknowledged write', async () => {
+it('a store that is reopened many times, each time with a fault, keeps every acknowledged write', { tags: ['slow'] }, async () => {
   await fc.assert(
     fc.asyncProperty(fc.nat(), fc.constantFrom(4096, 100_000), fc.array(life, { maxLength: 8 }), async (seed, segmentBytes, lives) => {
       const disk = simDisk({ seed })

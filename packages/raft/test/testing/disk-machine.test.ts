@@ -108,7 +108,7 @@ async function underFaults() {
   return { machines: cluster.members.map(({ machine }) => machine), trace: cluster.trace.hash }
 }
 
-it('simGroup keeps real files until a wipe or its end, and repeats its run', async () => {
+it('simGroup keeps real files until a wipe or its end, and repeats its run', { tags: ['slow'] }, async () => {
   const { machines, trace } = await underFaults()
   expect(machines.filter(({ isOpen, path }) => isOpen || existsSync(path))).toEqual([])
   expect((await underFaults()).trace).toBe(trace)

@@ -6,7 +6,7 @@ import { Journal } from '../group/world.ts'
 const machine = (): Journal => new Journal()
 
 describe('a simulated group', () => {
-  it('starts settled, and is the same for the same seed', async () => {
+  it('starts settled, and is the same for the same seed', { tags: ['slow'] }, async () => {
     const play = async (seed: number): Promise<readonly [string, number, readonly string[]]> => {
       await using cluster = await simGroup({ machine, members: 5, observers: 1, seed, loss: 0.05 })
       expect(cluster.members.map(({ name }) => name)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5', 'n6'])
@@ -26,7 +26,7 @@ describe('a simulated group', () => {
     expect((await play(2))[0]).not.toBe(one[0])
   })
 
-  it('can also be driven from inside run', async () => {
+  it('can also be driven from inside run', { tags: ['slow'] }, async () => {
     await using cluster = await simGroup({ machine, seed: 3 })
     await cluster.run(async () => {
       const leader = await cluster.leader()
@@ -74,7 +74,7 @@ describe('a simulated group', () => {
     expect(cluster.members[2]!.machine.lines).toEqual(['kept'])
   })
 
-  it('can be partitioned, also one way, and healed, paused and resumed', async () => {
+  it('can be partitioned, also one way, and healed, paused and resumed', { tags: ['slow'] }, async () => {
     await using cluster = await simGroup({ machine, seed: 6, members: 5 })
     const leader = await cluster.leader()
     const [one, ...rest] = cluster.members.filter((member) => member !== leader)
@@ -114,7 +114,7 @@ describe('a simulated group', () => {
 })
 
 describe('the error message', () => {
-  it('of a group that does not settle names what each member lacks', async () => {
+  it('of a group that does not settle names what each member lacks', { tags: ['slow'] }, async () => {
     await using cluster = await simGroup({ machine, seed: 8 })
     const leader = await cluster.leader()
     const follower = cluster.members.find((member) => member !== leader)!

@@ -252,7 +252,7 @@ test('each rule has caught something', () => {
   expect(new Set(rules)).toEqual(new Set(stateMachineCases.filter(({ needs }) => needs !== 'previous')))
 })
 
-test('the seed of a failure brings it back, at the same command', () => {
+test('the seed of a failure brings it back, at the same command', { tags: ['slow'] }, () => {
   const rare = builderOf(
     () =>
       new (class extends Register {
@@ -292,7 +292,7 @@ test("the platform's globals are restored, also after a failure", () => {
   expect(Date.now()).toBeGreaterThan(0)
 })
 
-test('cases that a builder cannot support are skipped, and explicit dates are allowed', () => {
+test('cases that a builder cannot support are skipped, and explicit dates are allowed', { tags: ['slow'] }, () => {
   const names: string[] = []
   const machine = (): StateMachine<number, never, never, string, string> => {
     let state = ''

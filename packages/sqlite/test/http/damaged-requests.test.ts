@@ -64,7 +64,7 @@ function bodyOf(baton: string | null, { requests, damage: harm }: typeof exchang
   return harm?.kind === 'cut' ? bytes.subarray(0, harm.at % bytes.length) : bytes
 }
 
-it('valid and damaged requests get a response, and a closed stream leaves no transaction', () =>
+it('valid and damaged requests get a response, and a closed stream leaves no transaction', { tags: ['slow'] }, () =>
   withPods(async ({ start, world, wait, logged }) => {
     const pods = await start()
     const handlers = pods.map((pod) => sqlHandler(pod.sql, { token }))
@@ -95,4 +95,5 @@ it('valid and damaged requests get a response, and a closed stream leaves no tra
     expect(await column(client, 'SELECT count(*) FROM t')).toEqual([0])
     // That second stream evicts the transaction of the first, if it writes.
     expect(logged.filter((line) => !line.includes('loses its turn'))).toEqual([])
-  }))
+  }),
+)

@@ -24,7 +24,7 @@ const step = fc.oneof(
   fc.constantFrom('DELETE FROM p', 'INSERT INTO p VALUES (1)', 'DELETE FROM t'),
 )
 
-it('changes a table as libSQL does, unless that leaves it broken', () =>
+it('changes a table as libSQL does, unless that leaves it broken', { tags: ['slow'] }, () =>
   fc.assert(
     fc.asyncProperty(
       definition,
@@ -53,7 +53,8 @@ it('changes a table as libSQL does, unless that leaves it broken', () =>
       },
     ),
     { numRuns: sized(40, 2_000) },
-  ))
+  ),
+)
 
 it.each(['', 'STRICT', 'WITHOUT ROWID'])(
   'keeps the values of rows that are older than their column, and runs no trigger: %s',
@@ -107,7 +108,7 @@ it.each([
   expect(machine.query('PRAGMA integrity_check')).toEqual(['ok'])
 })
 
-it('works in transactions and migrations on all members, and is undone with them', () =>
+it('works in transactions and migrations on all members, and is undone with them', { tags: ['slow'] }, () =>
   withPods(async ({ start, wait }) => {
     const pods = await start()
     const [{ sql }] = pods
@@ -122,4 +123,5 @@ it('works in transactions and migrations on all members, and is undone with them
     expect(await codeOf(sql.execute('INSERT INTO t (a) VALUES (2)'))).toBe('SQLITE_CONSTRAINT')
     await wait(30_000)
     for (const pod of pods) expect(await column(pod.sql, 'SELECT a || b FROM t')).toEqual(['15'])
-  }))
+  }),
+)

@@ -27,7 +27,7 @@ async function open() {
   return { sql, returned: () => results.splice(0) }
 }
 
-it('a read with the current time calls into JavaScript for no row, also in a schema with default times', async () => {
+it('a read with the current time calls into JavaScript for no row, also in a schema with default times', { tags: ['slow'] }, async () => {
   const { sql, returned } = await open()
   const count = async (now) => expect(await column(sql, `SELECT count(*) FROM events WHERE at < ${now}`)).toEqual([ROWS])
   const times = ['CURRENT_TIMESTAMP', 'current_date', "datetime('now')"]

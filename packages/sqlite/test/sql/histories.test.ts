@@ -99,7 +99,7 @@ const works = (call) =>
     (error) => (/^SQLITE_(?:ERROR|CONSTRAINT)$/.test(error.code) ? false : Promise.reject(error)),
   )
 
-it.each(SEEDS)('three members have what plain SQLite has after the history %d', (seed) =>
+it.each(SEEDS)('three members have what plain SQLite has after the history %d', { tags: ['slow'] }, (seed) =>
   withPods(
     async ({ start, kill, restart, wait, logged }) => {
       using plain = new DatabaseSync(':memory:')

@@ -107,7 +107,7 @@ it('rebuilds a table in a transaction as Knex does, which reads the keys between
     expect([await column(a.sql, text), await column(a.sql, 'SELECT user FROM orders')]).toEqual([before, [1, 2]])
   }))
 
-it('leaves the keys of other clients on, commits no reads, and warns once after a minute', () =>
+it('leaves the keys of other clients on, commits no reads, and warns once after a minute', { tags: ['slow'] }, () =>
   withPods(async ({ start, wait, logged }) => {
     const [a, { sql }] = await start(1)
     const warnings = () => logged.filter((line) => line.includes('foreign keys off')).length
@@ -130,4 +130,5 @@ it('leaves the keys of other clients on, commits no reads, and warns once after 
     await wait(61_000)
     await a.sql.execute(ORPHAN)
     expect(warnings()).toBe(2)
-  }))
+  }),
+)

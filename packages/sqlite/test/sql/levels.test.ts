@@ -25,7 +25,7 @@ it.each([
   }),
 )
 
-it('with compatibleWith 0.10, a migration that works only on the leader fails the upgrade, and stops no member', () =>
+it('with compatibleWith 0.10, a migration that works only on the leader fails the upgrade, and stops no member', { tags: ['slow'] }, () =>
   withPods(async ({ add, kill, restart, wait }) => {
     const pods = []
     for (const name of 'abc') pods.push(await add(name, { ...held('0.10'), replicas: 3 }))
@@ -45,7 +45,8 @@ it('with compatibleWith 0.10, a migration that works only on the leader fails th
     await groups[0].transferLeadership(pods[0].network.local.id)
     await expect(groups[0].upgrade()).rejects.toThrow(/not on the member .*UNIQUE/)
     for (const group of groups) expect([(await group.query('SELECT v FROM t')).result, group.level]).toEqual([[1, 1], 3])
-  }))
+  }),
+)
 
 it('a group of 0.9 that is held at 0.10 rises to level 3, and no further', () =>
   withPods(async ({ add }) => {
@@ -63,7 +64,7 @@ it('a group of 0.9 that is held at 0.10 rises to level 3, and no further', () =>
 it.each([
   ['upgrade()', ({ sql }) => sql.group.upgrade()],
   ['an hour', async ({ sql }, wait) => [await wait(3_590_000), expect(sql.group.level).toBe(3), await wait(20_000)]],
-])('a running group of openSql keeps level 3 until %s, also in its trials', (_, raise) =>
+])('a running group of openSql keeps level 3 until %s, also in its trials', { tags: ['slow'] }, (_, raise) =>
   withPods(async ({ add, wait }) => {
     let pod = await add('a', held('0.10'))
     await pod.sql.execute('CREATE TABLE t (v)')

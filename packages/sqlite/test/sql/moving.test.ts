@@ -107,7 +107,7 @@ it('says how to import a dump that it cannot load', async () => {
   await sql.migrate([unordered])
 })
 
-it("ignores the time in Drizzle's journal when it compares migrations, and no other value", () =>
+it("ignores the time in Drizzle's journal when it compares migrations, and no other value", { tags: ['slow'] }, () =>
   withPods(async ({ start }) => {
     const [a, x] = (await start(1)).map(({ sql }) => sql)
     const [early, late] = ['2026-03-04T05:06:07.089Z', '2026-03-04T05:06:07.999Z']
@@ -123,4 +123,5 @@ it("ignores the time in Drizzle's journal when it compares migrations, and no ot
     expect(await race(journal(early, late), journal(late, late))).toBe('SQLITE_BUSY')
     expect(await race(own(early), own(late))).toBe('SQLITE_BUSY')
     expect(await column(x, 'SELECT applied_at FROM log')).toEqual([early, late, early])
-  }))
+  }),
+)

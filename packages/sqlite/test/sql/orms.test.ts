@@ -15,7 +15,7 @@ const counter = sqliteTable('counter', { n: integer() })
 const kysely = (client) => new Kysely({ dialect: new LibsqlDialect({ client }) })
 const STEPS = ['CREATE TABLE counter AS SELECT 0 AS n', 'UPDATE counter SET n = n + 1', 'UPDATE counter SET n = n + 10']
 
-it('counts all increments of Drizzle and Kysely, without retries', () =>
+it('counts all increments of Drizzle and Kysely, without retries', { tags: ['slow'] }, () =>
   withPods(async ({ start }) => {
     const pods = await start()
     await pods[0].sql.execute(STEPS[0])
@@ -36,7 +36,8 @@ it('counts all increments of Drizzle and Kysely, without retries', () =>
     ]
     await Promise.all([...pods, ...pods].flatMap(increments))
     expect(await column(pods[1].sql, 'SELECT n FROM counter')).toEqual([16])
-  }))
+  }),
+)
 
 it('names a write on the outer handle from within a transaction', () =>
   withPods(async ({ start }) => {
@@ -65,7 +66,7 @@ it.each(
       return migrateWithKysely(network, new Migrator({ db: kysely(sql), provider: { getMigrations } }))
     },
   }),
-)('pods that migrate at once with %s, twice each, apply each migration once', (_, run) =>
+)('pods that migrate at once with %s, twice each, apply each migration once', { tags: ['slow'] }, (_, run) =>
   withPods(async ({ start }) => {
     const pods = await start()
     const folder = temporary()

@@ -58,7 +58,7 @@ it('lets a working transaction continue, and ends a wait after 30 s', () =>
     expect(await timed(a.sql.execute(INSERT))).toBeLessThan(100)
   }))
 
-it('serves thousands of waiting writes and transactions in their order', () =>
+it('serves thousands of waiting writes and transactions in their order', { tags: ['slow'] }, () =>
   whileHeld(async ({ x, tx, wait, timed }) => {
     const insert = (on, i) => on.execute('INSERT INTO t VALUES (?)', [i + 1])
     const calls = Array.from({ length: 2_000 }, (_, i) =>
@@ -67,7 +67,8 @@ it('serves thousands of waiting writes and transactions in their order', () =>
     await wait(100)
     expect(await timed(Promise.all([tx.commit(), ...calls]))).toBeLessThan(400)
     expect(await column(x.sql, 'SELECT sum(v = rowid - 1) FROM t')).toEqual([2_001])
-  }))
+  }),
+)
 
 it('gives up all places at close(), and works again after reconnect()', () =>
   whileHeld(async ({ a, x, tx, wait, timed }) => {
@@ -100,7 +101,7 @@ it('frees the place of a member that closes its node', () =>
     expect(await timed(x.sql.execute(INSERT))).toBeLessThan(2_000)
   }, 3))
 
-it('keeps a transaction and a wait through a broken connection, and while each replica is paused or cut off', () =>
+it('keeps a transaction and a wait through a broken connection, and while each replica is paused or cut off', { tags: ['slow'] }, () =>
   whileHeld(async ({ pods, x, tx, world, wait, timed }) => {
     for (const { network } of pods.slice(0, 3)) world.breakConnection(network, x.network)
     await wait(3_000)
@@ -120,7 +121,8 @@ it('keeps a transaction and a wait through a broken connection, and while each r
         await wait(5_000)
       }
     expect(await column(x.sql, 'SELECT count(*) FROM t')).toEqual([7])
-  }, 3))
+  }, 3),
+)
 
 it('does not commit after a ROLLBACK TO that got no answer', () =>
   whileHeld(async ({ a, x, tx }) => {

@@ -37,7 +37,7 @@ it("a new group does not correct its setup's triggers", () =>
     expect(logged).toEqual([])
   }))
 
-it('all members correct an imported schema at once, and log each object', () => {
+it('all members correct an imported schema at once, and log each object', { tags: ['slow'] }, () => {
   const options = imported(`CREATE TABLE "notes" ("state" CHECK ("state" != "lost")); CREATE VIRTUAL TABLE search USING fts5 (state);
     CREATE VIEW paid AS SELECT * FROM "notes" WHERE "state" = "paid"; CREATE VIEW fine AS SELECT "state" FROM "notes";
     CREATE TRIGGER indexing AFTER INSERT ON notes BEGIN INSERT INTO search VALUES (new.state || " note"); END;

@@ -13,7 +13,7 @@ const counted = (count) => `WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i
 describe('a limit', () => {
   const within = (mib, level = 4) => ({ level, shortage: { isFull: false, maxBytes: mib * MIB } })
 
-  it('above 64 MiB lets a larger statement run, and counts the rows that the digest records', () => {
+  it('above 64 MiB lets a larger statement run, and counts the rows that the digest records', { tags: ['slow'] }, () => {
     const machine = opened('CREATE TABLE t (v)')
     const insert = `${counted(70)} INSERT INTO t SELECT zeroblob(${MIB}) FROM n`
     expect(machine.apply(insert, within(69))).toMatchObject({ code: 'ERR_FULL', message: expect.stringContaining('split it') })
@@ -73,7 +73,7 @@ const onVolumes = ({ size, free, compatibleWith, ...options }, work) =>
     await work({ sql, terms, wait })
   }, options)
 
-it('the leader logs a quarter of the room of a majority, without checkpoints', () => {
+it('the leader logs a quarter of the room of a majority, without checkpoints', { tags: ['slow'] }, () => {
   const free = [8_192, 512, 2_048]
   return onVolumes({ size: 10_000, free }, async ({ terms }) => {
     expect(await terms()).toEqual([512, false])
@@ -123,7 +123,7 @@ it('below level 4, it logs only a limit that members of 0.10 read alike', () => 
   })
 })
 
-it('free pages let the state grow, but do not raise the limit', () => {
+it('free pages let the state grow, but do not raise the limit', { tags: ['slow'] }, () => {
   const from = join(temporary(), 'app.db')
   using db = new DatabaseSync(from)
   db.exec(`CREATE TABLE t (v); ${manyRows(5_000)}`)

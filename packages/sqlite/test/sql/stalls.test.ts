@@ -31,7 +31,7 @@ const withClients = (count, work) =>
 /** Takes a place for a client that does not exist. */
 const deadPlace = (client, number = 1) => ['begin', [`nobody ${client}`, number]]
 
-it('removes all dead clients in one stall, and the live ones keep their order', () =>
+it('removes all dead clients in one stall, and the live ones keep their order', { tags: ['slow'] }, () =>
   withClients(4, async ({ a, clients, wait, timed }) => {
     const served = []
     const calls = []
@@ -42,15 +42,17 @@ it('removes all dead clients in one stall, and the live ones keep their order', 
     }
     expect(await timed(Promise.all(calls))).toBeLessThan(7_000)
     expect(served).toEqual([0, 1, 2, 3])
-  }))
+  }),
+)
 
-it('empties a queue that dead clients have filled', () =>
+it('empties a queue that dead clients have filled', { tags: ['slow'] }, () =>
   withClients(1, async ({ a, clients: [x], wait }) => {
     await a.sql.group.executeMany(Array.from({ length: 16_384 }, (_, i) => deadPlace(i % 3, i)))
     await expect(x.sql.execute(INSERT)).rejects.toThrow('16384 writers')
     await wait(7_000)
     await order(x)
-  }))
+  }),
+)
 
 it('gives up the places of calls that an outage has failed', () =>
   withClients(2, async ({ a, clients, kill, restart, wait, timed }) => {
@@ -78,13 +80,14 @@ it('stops once for a forgotten transaction, although its client keeps writing du
     expect(await column(a.sql, 'SELECT count(*) FROM t')).toEqual([11])
   }))
 
-it('refuses nobody early behind one long transaction', () =>
+it('refuses nobody early behind one long transaction', { tags: ['slow'] }, () =>
   withClients(1, async ({ a, clients: [x], wait }) => {
     const tx = await begin(a)
     const calls = Array.from({ length: 20 }, () => order(x))
     for (let i = 0; i < 29; i++) await wait(1_000).then(() => tx.execute('SELECT 1'))
     await Promise.all([tx.commit(), ...calls])
-  }))
+  }),
+)
 
 it('sends new writers together and in order behind a long wait, unless the client closes', () =>
   withClients(1, async ({ a, clients: [x], world, wait }) => {
@@ -110,19 +113,22 @@ it('sends new writers together and in order behind a long wait, unless the clien
     expect(await Promise.all(refused)).toEqual(['CLIENT_CLOSED', 'CLIENT_CLOSED'])
   }))
 
-it.each(sized([1, 8], [1, 8, 50]))('commits at its capacity under an overload from %d clients, and while it drains', (count) =>
-  withClients(count, async ({ a, clients, world, wait }) => {
-    for (const { network } of clients) world.shapePath(a.network, network, { latency: 40 })
-    const began = world.now
-    const commits = []
-    const calls = []
-    for (let i = 0; world.now < began + 60_000; i++) {
-      calls.push(codeOf(order(clients[i % count]).then(() => commits.push(world.now - began))))
-      await wait(50)
-    }
-    expect(new Set(await Promise.all(calls))).toEqual(new Set(['ok', 'SQLITE_BUSY']))
-    const [early, ...later] = [5, 30, 45, 60].map((from) => commits.filter((at) => at >= from * 1_000 && at < (from + 15) * 1_000).length)
-    for (const commitCount of later) expect(commitCount).toBeGreaterThan(0.85 * early)
-    expect(await column(a.sql, 'SELECT count(*) FROM t')).toEqual([commits.length])
-  }),
+it.each(sized([1, 8], [1, 8, 50]))(
+  'commits at its capacity under an overload from %d clients, and while it drains',
+  { tags: ['slow'] },
+  (count) =>
+    withClients(count, async ({ a, clients, world, wait }) => {
+      for (const { network } of clients) world.shapePath(a.network, network, { latency: 40 })
+      const began = world.now
+      const commits = []
+      const calls = []
+      for (let i = 0; world.now < began + 60_000; i++) {
+        calls.push(codeOf(order(clients[i % count]).then(() => commits.push(world.now - began))))
+        await wait(50)
+      }
+      expect(new Set(await Promise.all(calls))).toEqual(new Set(['ok', 'SQLITE_BUSY']))
+      const [early, ...later] = [5, 30, 45, 60].map((from) => commits.filter((at) => at >= from * 1_000 && at < (from + 15) * 1_000).length)
+      for (const commitCount of later) expect(commitCount).toBeGreaterThan(0.85 * early)
+      expect(await column(a.sql, 'SELECT count(*) FROM t')).toEqual([commits.length])
+    }),
 )
