@@ -1,4 +1,4 @@
-import { shortId } from '@mosaik/core'
+// The live page imports this file, so it must import nothing that needs Node.
 import { formatDuration, plural } from '../terminal/units.ts'
 import type { GroupState, MemberState, SideState } from './types.ts'
 
@@ -14,7 +14,7 @@ export const ENDING_A_CONFLICT: string =
 /** Describes one side of a conflict. It names every member, because the operator must stop them all. */
 export function describeSide({ lineage, members, commands, origin, hasLeader }: SideState): string {
   const state = hasLeader ? 'serves' : 'waits'
-  return `lineage ${shortId(lineage)} ${state} on ${namesOf(members)}: ${plural(commands, 'command')}, ${ORIGINS[origin]}`
+  return `lineage ${lineage.slice(0, 10)} ${state} on ${namesOf(members)}: ${plural(commands, 'command')}, ${ORIGINS[origin]}`
 }
 
 /**
