@@ -43,33 +43,37 @@ it.each([
   })
 })
 
-it("'examples/tutorials/groups/sequencer.ts' gives late and slow consumers every result in order, across leaders", async () => {
-  await using world = simWorld({ seed: 1 })
-  await world.run(async () => {
-    const early = await world.node('market', { logger: false })
-    const join = () => world.node('market', { logger: false, bootstrap: early.local.addresses })
-    const consumers = [early.streams.consume(Results, { bufferSize: 4 })]
-    const groups = []
-    for (let i = 0; i < 3; i++) {
-      const node = await join()
-      const group = node.groups.join({ key: groupKey('the secret of the market'), machine: sequencer(), replicas: 3 })
-      publish(group, node.streams.produce(Results, { lagging: 'wait', onlineWhen: { minimumOf: 2 } })).catch(() => {})
-      groups.push(group)
-    }
-    const numbers = Array.from({ length: 30 }, (_, i) => i + 1)
-    for (const number of numbers) {
-      await groups[0].execute({ order: 'tea' })
-      await world.run('200ms')
-      if (number === 2) consumers.push((await join()).streams.consume(Results))
-      if (number % 10 === 0) await groups[0].transferLeadership()
-    }
-    for (const consumer of consumers) {
-      const seen = new Set()
-      while (!seen.has(numbers.length)) seen.add((await consumer.receive()).number)
-      expect([...seen]).toEqual(numbers)
-    }
-  })
-})
+it(
+  "'examples/tutorials/groups/sequencer.ts' gives late and slow consumers every result in order, across leaders",
+  { tags: ['slow'] },
+  async () => {
+    await using world = simWorld({ seed: 1 })
+    await world.run(async () => {
+      const early = await world.node('market', { logger: false })
+      const join = () => world.node('market', { logger: false, bootstrap: early.local.addresses })
+      const consumers = [early.streams.consume(Results, { bufferSize: 4 })]
+      const groups = []
+      for (let i = 0; i < 3; i++) {
+        const node = await join()
+        const group = node.groups.join({ key: groupKey('the secret of the market'), machine: sequencer(), replicas: 3 })
+        publish(group, node.streams.produce(Results, { lagging: 'wait', onlineWhen: { minimumOf: 2 } })).catch(() => {})
+        groups.push(group)
+      }
+      const numbers = Array.from({ length: 30 }, (_, i) => i + 1)
+      for (const number of numbers) {
+        await groups[0].execute({ order: 'tea' })
+        await world.run('200ms')
+        if (number === 2) consumers.push((await join()).streams.consume(Results))
+        if (number % 10 === 0) await groups[0].transferLeadership()
+      }
+      for (const consumer of consumers) {
+        const seen = new Set()
+        while (!seen.has(numbers.length)) seen.add((await consumer.receive()).number)
+        expect([...seen]).toEqual(numbers)
+      }
+    })
+  },
+)
 
 it.each([1, 2, 3])(
   "'examples/tutorials/groups/sequencer.ts' serves a healthy consumer while others and leaders fail, seed %i",

@@ -48,7 +48,7 @@ it('lists every flag of every program', () => {
   expect(flags.filter((flag) => !page.includes(`\`${flag}\``))).toEqual([])
 })
 
-it('lists every variable that the library reads', () => {
+it('lists every variable that the library reads', { tags: ['slow'] }, () => {
   const sources = files('packages/*/src/**/*.ts').map(read).join('\n')
   const variables = Array.from(
     sources.matchAll(/(?:env\[|systemVariable\(|list\(|SECRET = )'(MOSAIK_\w+)'/g),

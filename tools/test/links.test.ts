@@ -13,7 +13,7 @@ const links: readonly Link[] = pages
   .flatMap((page) => Array.from(withoutCode(read(page)).matchAll(/\]\(([^)\s]+)\)/g), ([, target = '']) => ({ page, target })))
   .filter(({ target }) => !/^[a-z]+:/.test(target))
 
-it('pages link only to files and headings that exist', () => {
+it('pages link only to files and headings that exist', { tags: ['slow'] }, () => {
   expect(links.length).toBeGreaterThan(100)
   expect(links.filter(isDead).map(({ page, target }) => `${page}: ${target}`)).toEqual([])
 })

@@ -65,6 +65,6 @@ describe('the tiers', () => {
     expect(steps).toEqual(['test', 'test:slow', 'format:check', 'lint', 'typecheck', 'docs', 'test:system'])
     expect(Object.keys(scripts)).toEqual(expect.arrayContaining(steps))
     const jobs = Array.from(read('.github/workflows/ci.yml').matchAll(/^ +- scripts: (.+)$/gm), ([, names]) => names.split(' '))
-    expect(jobs.flat().toSorted()).toEqual(steps.toSorted())
+    expect(new Set(jobs.flat())).toEqual(new Set(steps))
   })
 })

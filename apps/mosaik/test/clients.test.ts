@@ -52,6 +52,7 @@ it(
 
 it(
   'warns about a client that is slow, and one that has no replica',
+  { tags: ['slow'] },
   withReplica(async ({ world, join, look, replica }) => {
     const web = await join('web', { client: true })
     await web.database('shop').reader(Flags).when.online()
@@ -80,6 +81,7 @@ it(
 
 it(
   'misses no client or observer that has exited, but a node that may vote',
+  { tags: ['slow'] },
   withReplica(async ({ world, join, look }) => {
     const nodes = [await join('a', { client: true }), await join('b'), await join('c'), await join('member')]
     const options = [{}, { client: true }, { preference: 'observer' }, { client: true }]

@@ -135,7 +135,7 @@ describe('an import refuses, with the line,', () => {
     await expect(read(text, options)).rejects.toMatchObject({ code: 'ERR_BAD_LINE', message: expect.stringMatching(message) })
   })
 
-  it('an entry above the size of a write', async () => {
+  it('an entry above the size of a write', { tags: ['slow'] }, async () => {
     await expect(read(second(`"${'x'.repeat(2 ** 24)}"`))).rejects.toThrow(
       /:2: the entry has 16777231 bytes, but the limit of a write is 16777216/,
     )

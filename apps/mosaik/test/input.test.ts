@@ -49,7 +49,7 @@ it.each([
   await expect(values.next()).rejects.toThrow(new RegExp(`^line 3: .*${message}.*sent up to line 1$`))
 })
 
-it('refuses a line that never ends', async () => {
+it('refuses a line that never ends', { tags: ['slow'] }, async () => {
   const value = Buffer.alloc(2 ** 22, 'x')
   const endless = Iterator.from({ next: () => ({ value }) })
   await expect(inputValues(piped(endless)).next()).rejects.toThrow(/line 1: the line has more than.*nothing was sent/)

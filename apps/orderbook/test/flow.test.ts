@@ -19,7 +19,7 @@ function firstDifference(one: readonly FlowStep[], other: readonly FlowStep[]): 
 }
 
 describe('a flow', () => {
-  it('is determined by its seed', () => {
+  it('is determined by its seed', { tags: ['slow'] }, () => {
     expect(firstDifference(steps(), steps())).toBe(-1)
     expect(steps({ seed: 'another' }).slice(0, 10)).not.toEqual(steps().slice(0, 10))
   })
@@ -62,7 +62,7 @@ describe('a flow', () => {
 })
 
 describe('the sample', () => {
-  it('is what the script writes', () => {
+  it('is what the script writes', { tags: ['slow'] }, () => {
     const committed = readFileSync(new URL('../sample/orders.csv', import.meta.url), 'utf8')
     expect(committed === sampleText(), 'run sample/generate.ts').toBe(true)
     expect(committed.split('\n')).toHaveLength(SAMPLE_INSTRUCTIONS + 2)

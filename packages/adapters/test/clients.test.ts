@@ -15,6 +15,7 @@ const withClient = (options, body) =>
 
 it(
   'sessions and strong caches keep no copy on a client, and list more than it could hold',
+  { tags: ['slow'] },
   withClient({ memoryLimit: '1MiB' }, async (db, client, { logged }) => {
     const ids = numbers(60).map((n) => `id ${n + 10}`)
     for (const id of ids) await sessionStore(db).set(id, { cart: PAGE })
@@ -65,7 +66,7 @@ it(
   }),
 )
 
-it.each(['1MiB', '1GiB'])('the default limit follows the replicas, and not a client with %s', (memoryLimit) =>
+it.each(['1MiB', '1GiB'])('the default limit follows the replicas, and not a client with %s', { tags: ['slow'] }, (memoryLimit) =>
   withClient({ memoryLimit }, async (db, client) => {
     const cache = keyvStore(client, { reads: 'strong' })
     for (const n of numbers(120)) await cache.set(`${n}`, PAGE)

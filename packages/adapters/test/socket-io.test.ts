@@ -70,7 +70,7 @@ describe('a request', () => {
     expect(idsOf(await world.run(patient))).toEqual(idsOfClients(clients))
   })
 
-  it('does not wait for nodes without a server, and finds a server that starts late', async () => {
+  it('does not wait for nodes without a server, and finds a server that starts late', { tags: ['slow'] }, async () => {
     const { world, servers, addNode, soon } = await start()
     const [reader, worker, stopped, late] = [await addNode(), await addNode(), await addNode(), await addNode()]
     reader.streams.pubSub(Bus)

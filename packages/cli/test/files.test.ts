@@ -31,7 +31,7 @@ function rowsOf(text: string, size: number, dialect: Dialect): CsvRow[] {
 const textOf = (...units: string[]): fc.Arbitrary<string> => fc.string({ unit: fc.constantFrom(...units), maxLength: 8 })
 
 describe('the CSV parser', () => {
-  it('agrees with csv-parse on valid tables, wherever the pieces end', () => {
+  it('agrees with csv-parse on valid tables, wherever the pieces end', { tags: ['slow'] }, () => {
     const quoted = textOf('a', ',', '"', '\n', '\r\n', ' ', 'é').map((text) => `"${text.replaceAll('"', '""')}"`)
     const cell = fc.tuple(textOf(' '), fc.oneof(quoted, textOf('a', ' ', ';')), textOf(' ')).map((parts) => parts.join(''))
     const row = fc.tuple(cell, cell, fc.constantFrom('\n', '\r\n', '\r')).map(([a, b, end]) => `k,${a},${b}${end}`)

@@ -82,7 +82,7 @@ describe('canonical', () => {
     ).toBe('d90103a6' + '0a02' + '186403' + '2001' + '616100' + '81186404' + 'f405') // RFC 8949 §4.2.1
   })
 
-  test('order of insertion never shows', () => {
+  test('order of insertion never shows', { tags: ['slow'] }, () => {
     fc.assert(
       fc.property(fc.dictionary(key, anyValue, { maxKeys: 8 }), (record) => {
         const reversed = Object.fromEntries(Object.entries(record).reverse())

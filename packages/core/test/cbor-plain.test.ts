@@ -36,7 +36,7 @@ const hex = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).
 /** Decodes bytes with the general decoder instead of the fast path. */
 const general = (bytes: Uint8Array): unknown => (scanCbor(bytes, { depth: 64 }) === undefined ? decodeCbor(bytes) : OTHER)
 
-test('states that members of different versions compare have the bytes of the first release (property)', () => {
+test('states that members of different versions compare have the bytes of the first release (property)', { tags: ['slow'] }, () => {
   class Order {
     readonly id = 2n ** 40n
   }
@@ -138,7 +138,7 @@ describe('the fast path', () => {
     expect(hex(encodePlain(value))).toBe('81a1616102')
   })
 
-  test('names and short values are looked up, never mixed up', () => {
+  test('names and short values are looked up, never mixed up', { tags: ['slow'] }, () => {
     const names = Array.from({ length: 5000 }, (_, i) => `k${i.toString(36)}`)
     const bytes = names.map((name) => Uint8Array.from(encodePlain({ [name]: name }) as Uint8Array))
     for (const round of [1, 2])

@@ -22,7 +22,7 @@ describe('round trip', () => {
     [{ constructor: 1, toString: 2 }], [NaN], [Infinity], [{ u: undefined }],
   ])('example %#', (value) => expect(codec.decode(codec.encode(value))).toEqual(value)) // prettier-ignore
 
-  test('plain data of any shape', () => {
+  test('plain data of any shape', { tags: ['slow'] }, () => {
     const data = fc.anything({
       key: fc.string().filter((k) => !k.startsWith('__proto_')),
       maxDepth: 4,
@@ -162,7 +162,7 @@ describe('hostile bytes', () => {
     expect(({} as Record<string, unknown>)['a']).toBeUndefined()
   })
 
-  test('random and mutated bytes give a value or ERR_INVALID_DATUM, never anything else', () => {
+  test('random and mutated bytes give a value or ERR_INVALID_DATUM, never anything else', { tags: ['slow'] }, () => {
     const judge = (bytes: Uint8Array): void => {
       try {
         codec.decode(bytes)

@@ -125,7 +125,7 @@ describe('writer', () => {
 })
 
 describe('reader', () => {
-  it('parses the same messages however the bytes are chunked', () => {
+  it('parses the same messages however the bytes are chunked', { tags: ['slow'] }, () => {
     fc.assert(
       fc.property(
         fc.array(fc.oneof({ weight: 9, arbitrary: fc.nat(300) }, fc.nat(20_000)), { maxLength: 40 }),

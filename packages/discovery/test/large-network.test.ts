@@ -88,7 +88,7 @@ test('a partition heals within seconds, however long it has lasted', { tags: ['s
   }
 })
 
-test('nodes without an address are not suspected until they fail', async () => {
+test('nodes without an address are not suspected until they fail', { tags: ['slow'] }, async () => {
   await using world = newWorld()
   const nodes = await simNetwork(world, 10)
   for (const { endpoint } of nodes.slice(3)) (endpoint.addressesWatch as unknown as { set(none: []): void }).set([])

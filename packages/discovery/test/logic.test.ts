@@ -288,7 +288,7 @@ describe('fetches', () => {
     expect(pulls.nextDue()).toBeUndefined()
   })
 
-  test('are bounded, in all and at once', () => {
+  test('are bounded, in all and at once', { tags: ['slow'] }, () => {
     const pulls = new FetchQueue(1, 10)
     const { head } = statement(author('x'), { updatedAt: 1 })
     for (let i = 0; i < 4096; i++) expect(pulls.add({ ...head, peerId: `${i}` as PeerId }, [p0], 0)).toBe(true)

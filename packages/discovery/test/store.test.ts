@@ -136,7 +136,7 @@ function said({ who, ...rest }: { who: number; startedAt: number; updatedAt: num
   return statement(peers[who] as (typeof peers)[0], rest)
 }
 
-test('matches a simple reference model for any order of statements (property)', () => {
+test('matches a simple reference model for any order of statements (property)', { tags: ['slow'] }, () => {
   const now = 100
   fc.assert(
     fc.property(sayings, (list) => {

@@ -56,6 +56,7 @@ async function network(world: SimWorld, size: number): Promise<Node[]> {
 describe('a process that is killed', () => {
   test.each(Array.from({ length: sized(3, 8) }, (_, seed) => seed))(
     'is shown as unreachable by all within 10 s, and nobody else is (seed %d)',
+    { tags: ['slow'], timeout: LONG },
     async (seed) => {
       await using world = simWorld({ seed: `kill ${seed}`, loss: 0.01 })
       const prng = seededPrng(`kill ${seed}`)
@@ -77,7 +78,6 @@ describe('a process that is killed', () => {
       await world.run(newcomer.discovery.syncWith((nodes[0] as Node).address))
       await world.run(allShow([newcomer], victim.id, true), { within: 100 })
     },
-    LONG,
   )
 
   test('is reachable again when it is back, with an event each way', async () => {
@@ -101,7 +101,7 @@ describe('a process that is killed', () => {
     expect(later).toEqual([undefined])
   })
 
-  test('leaves the catalog when its entry expires, as ever', async () => {
+  test('leaves the catalog when its entry expires, as ever', { tags: ['slow'] }, async () => {
     await using world = simWorld({ seed: 'expire' })
     const nodes = await network(world, 5)
     const victim = nodes.pop() as Node
@@ -132,18 +132,22 @@ describe('a live node', () => {
     expect(metric(victim.metrics, 'mosaik.discovery.gossip.announced') - renewals).toBeLessThan(60)
   })
 
-  test.each(sized([1], [1, 2, 3]))('is not unreachable because one neighbour cannot reach it (seed %d)', async (seed) => {
-    await using world = simWorld({ seed: `nat ${seed}` })
-    const nodes = await network(world, 10)
-    const [one] = nodes as [Node]
-    const [peer] = one.endpoint.connections.value
-    const other = nodes.find(({ id }) => id === peer) as Node
-    world.partition(one.endpoint, other.endpoint)
-    for (let i = 0; i < 120; i++) {
-      await world.run('500ms')
-      expect(shown(nodes)).toEqual(new Set())
-    }
-  })
+  test.each(sized([1], [1, 2, 3]))(
+    'is not unreachable because one neighbour cannot reach it (seed %d)',
+    { tags: ['slow'] },
+    async (seed) => {
+      await using world = simWorld({ seed: `nat ${seed}` })
+      const nodes = await network(world, 10)
+      const [one] = nodes as [Node]
+      const [peer] = one.endpoint.connections.value
+      const other = nodes.find(({ id }) => id === peer) as Node
+      world.partition(one.endpoint, other.endpoint)
+      for (let i = 0; i < 120; i++) {
+        await world.run('500ms')
+        expect(shown(nodes)).toEqual(new Set())
+      }
+    },
+  )
 
   test('is not unreachable when it leaves or when connections are given up', { tags: ['slow'] }, async () => {
     await using world = simWorld({ seed: 'leave' })
@@ -160,7 +164,7 @@ describe('a live node', () => {
   })
 })
 
-test('a process that is stopped is unreachable, and is not when it goes on', async () => {
+test('a process that is stopped is unreachable, and is not when it goes on', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 'stop' })
   const nodes = await network(world, 10)
   const victim = nodes.pop() as Node

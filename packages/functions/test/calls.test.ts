@@ -194,6 +194,7 @@ describe('deadlines and cancellation', () => {
 
   it(
     'thousands of deadlines are each kept to within 250 ms',
+    { tags: ['slow'] },
     staged(async ({ node, timed }) => {
       const echo = (await node()).functions.caller(Echo)
       const timeouts = times(5000, (i) => 1 + ((i * 7919) % 3000))

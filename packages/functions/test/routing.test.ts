@@ -59,6 +59,7 @@ describe('choosing a handler', () => {
     [3, 16, 2],
   ])(
     'of %d handlers with %d calls at a time, one that fails 1 in %d gets at most its share, and is found again',
+    { tags: ['slow'] },
     (count, inflight, period) =>
       staged(
         async ({ nodes, sleep }) => {

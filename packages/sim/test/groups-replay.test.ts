@@ -29,7 +29,7 @@ it('draws plans that cover every fault and option', () => {
   expect(plans.some(({ world }) => world.loss > 0.2)).toBe(true)
 })
 
-it('reports the violation, the broken promise and the replay command', async () => {
+it('reports the violation, the broken promise and the replay command', { tags: ['slow'] }, async () => {
   const picky: RegisterInvariant = {
     name: 'nobody-writes',
     rule: 'silence is golden',

@@ -55,7 +55,7 @@ describe.each(Array.from({ length: sized(1, 10) }, (_, i) => i + 1))('under load
   )
 })
 
-it('a member without a quorum warns, keeps its log, and writes no checkpoint', async () => {
+it('a member without a quorum warns, keeps its log, and writes no checkpoint', { tags: ['slow'] }, async () => {
   const cluster = await startCluster()
   const leader = await cluster.settled()
   await cluster.pass('3s')

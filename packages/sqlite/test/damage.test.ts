@@ -85,7 +85,7 @@ it('the only copy stays, and its other tables can be read', async () => {
   expect(readFileSync(cluster.fileOf(member)).includes(' 299')).toBe(true)
 })
 
-it('a damaged backup fails, leaves no file, and makes its member check its own', async () => {
+it('a damaged backup fails, leaves no file, and makes its member check its own', { tags: ['slow'] }, async () => {
   const cluster = await damaged()
   const directory = temporary()
   await expect(cluster.run(cluster.members[0].group.backup({ to: join(directory, 'backup.db') }))).rejects.toThrow('malformed')
@@ -93,7 +93,7 @@ it('a damaged backup fails, leaves no file, and makes its member check its own',
   await expectRepair(cluster)
 })
 
-it('a damaged backup is not streamed to its end', async () => {
+it('a damaged backup is not streamed to its end', { tags: ['slow'] }, async () => {
   const cluster = await damaged()
   const [{ id, group }, { endpoint }] = cluster.members
   const request = { member: id, group: group.id, key: groupKey('simulated group'), save: (file) => Array.fromAsync(file) }

@@ -61,7 +61,7 @@ it.each([
   ['page_size = 65536', false],
   ['auto_vacuum = FULL', false],
   ['auto_vacuum = FULL', true],
-])('views keep their checkpoints, with %s; another program reads: %s', async (pragma, isRead) => {
+])('views keep their checkpoints, with %s; another program reads: %s', { tags: ['slow'] }, async (pragma, isRead) => {
   const machine = await restored(foreign(`PRAGMA ${pragma}; CREATE TABLE t (v)`))
   using reader = new DatabaseSync(join(machine.directory, '2.db'), { readOnly: true })
   const steps = [
@@ -111,7 +111,7 @@ it.each(['journal_mode = DELETE', 'journal_mode = WAL', "encoding = 'UTF-16'"])(
   },
 )
 
-it("restores a killed member's file, whose checkpoint is still in the write-ahead log", async () => {
+it("restores a killed member's file, whose checkpoint is still in the write-ahead log", { tags: ['slow'] }, async () => {
   const source = opened()
   source.save(1)
   using reader = new DatabaseSync(join(source.directory, '1.db'), { readOnly: true })

@@ -99,7 +99,7 @@ it('a parameter named :update makes no write', () => {
   expect(opened().query((db) => db.prepare('WITH x AS (SELECT :update AS v) SELECT v FROM x').get({ update: 1 }))).toEqual({ v: 1 })
 })
 
-it('an undone change of the schema ends no later iterator', () => {
+it('an undone change of the schema ends no later iterator', { tags: ['slow'] }, () => {
   const machine = opened('CREATE TABLE t (v); INSERT INTO t VALUES (1), (2)')
   machine.save()
   machine.run('ALTER TABLE t ADD w; SELECT fails')

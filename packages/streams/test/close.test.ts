@@ -243,7 +243,7 @@ describe('includeLocal', () => {
       expect(bytes).toEqual(Uint8Array.of(1))
     }))
 
-  test('a producer and a consumer that feed each other do not starve the event loop', () =>
+  test('a producer and a consumer that feed each other do not starve the event loop', { tags: ['slow'] }, () =>
     scenario(async ({ a }) => {
       const producer = a.streams.produce(Numbers)
       const consumer = a.streams.consume(Numbers, { includeLocal: true })
@@ -259,5 +259,6 @@ describe('includeLocal', () => {
       await take(consumer, 20_000)
       await sending
       expect(others).toBeGreaterThan(10)
-    }))
+    }),
+  )
 })

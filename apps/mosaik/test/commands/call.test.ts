@@ -37,7 +37,7 @@ describe('the input', () => {
     }),
   )
 
-  it('is the whole standard input if it is -', () =>
+  it('is the whole standard input if it is -', { tags: ['slow'] }, () =>
     simulate(async ({ node, mosaik }) => {
       ;(await node('ann')).functions.serve(Echo, (input) => input)
       const piped = (...pieces: readonly (string | number[])[]): Promise<unknown> => {
@@ -48,7 +48,8 @@ describe('the input', () => {
       expect(await piped('two\nlines\n')).toEqual(['two\nlines'])
       await expect(piped()).rejects.toThrow('the standard input is empty')
       await expect(piped([0x81])).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' })
-    }))
+    }),
+  )
 })
 
 describe('the handler', () => {
@@ -101,7 +102,7 @@ describe('the function', () => {
       expect(await late).toEqual(['late'])
     }))
 
-  it('is chosen by its version and kind', () =>
+  it('is chosen by its version and kind', { tags: ['slow'] }, () =>
     simulate(async ({ node, mosaik }) => {
       const { functions } = await node('ann')
       functions.serve(defineFunction<void, string>('it', {}, { version: 20_260_131 }), () => 'new')
@@ -117,7 +118,8 @@ describe('the function', () => {
       await expect(mosaik('call it --function-version 3')).rejects.toThrow(
         'only as version none, version none (streaming), version 20260131',
       )
-    }))
+    }),
+  )
 
   it('is found on a node that gives no reports', { tags: ['slow'] }, () =>
     simulate(async ({ node, mosaik }, world) => {

@@ -85,7 +85,7 @@ it.each([
   }),
 )
 
-it('without a majority, a command fails at once, and a stale backup still works', () =>
+it('without a majority, a command fails at once, and a stale backup still works', { tags: ['slow'] }, () =>
   inWorld(async ({ world, save }) => {
     const members = await Array.fromAsync({ length: 3 }, () => world.node('shop', { replicas: 3 }))
     await Promise.all(members.map((each) => each.database('shop').writer(Orders).insert(0, 0)))
@@ -95,12 +95,13 @@ it('without a majority, a command fails at once, and a stale backup still works'
     const { mosaik } = createScene((name, discovery) => world.node(name, { discovery }))
     await expect(mosaik('map orders get 0')).rejects.toThrow('no majority')
     expect((await save({ stale: true, only: ['orders'] })).collections).toMatchObject([{ entries: 1, isStale: true }])
-  }))
+  }),
+)
 
 it.each([
   [40_000, 'opened'],
   [600_000, 'not-yet-valid'],
-])('a command waits a minute for its ticket, which is %i ms early', (ahead, outcome) =>
+])('a command waits a minute for its ticket, which is %i ms early', { tags: ['slow'] }, (ahead, outcome) =>
   simulate(async ({ node }, world) => {
     const ann = await node('ann')
     setup.start(ann)
@@ -112,7 +113,7 @@ it.each([
   }),
 )
 
-it('a recovery waits for its ticket too', () =>
+it('a recovery waits for its ticket too', { tags: ['slow'] }, () =>
   simulate(async ({ node, mosaik }) => {
     const ann = await node('ann')
     setup.start(ann)
@@ -121,4 +122,5 @@ it('a recovery waits for its ticket too', () =>
     onTestFinished(() => void vi.unstubAllEnvs())
     const file = fileURLToPath(new URL('../backup/setup.ts', import.meta.url))
     expect(await mosaik(['group', 'orders', 'recover', '--setup', file])).toMatchObject([{ leader: ann.local.id }])
-  }))
+  }),
+)

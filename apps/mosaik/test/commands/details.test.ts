@@ -20,7 +20,7 @@ it('ls shows the holders, the job counts and the lag', () =>
     await expect(mosaik('bench write mails')).rejects.toThrow('cannot measure the kind work-queue')
   }))
 
-it('a report lists 64 requests and the 64 slowest cursors, and the commands list all', () =>
+it('a report lists 64 requests and the 64 slowest cursors, and the commands list all', { tags: ['slow'] }, () =>
   simulate(async ({ node, mosaik }) => {
     const [ann, bob] = [await node('ann'), await node('bob')]
     const [locks, orders] = [ann.collections.writer(Locks), await ordersOn(ann)]
@@ -31,7 +31,8 @@ it('a report lists 64 requests and the 64 slowest cursors, and the commands list
     expect([ofTopic?.topic?.cursorCount, ofTopic?.topic?.cursors.length, ofTopic?.topic?.cursors[0]?.name]).toEqual([101, 64, 'billing'])
     expect(await mosaik('locks doors ls')).toHaveLength(100)
     expect(await mosaik('topic orders cursors')).toHaveLength(101)
-  }))
+  }),
+)
 
 it('a collection with a secret reports no details or errors of handlers, and opens with that secret', () =>
   simulate(async ({ node, mosaik }, world) => {

@@ -82,7 +82,7 @@ it('watch prints the previous value only of a key that had one', async () => {
   })
 })
 
-it('a node that withholds names reports only the count, and ids in the timeline', async () => {
+it('a node that withholds names reports only the count, and ids in the timeline', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 1, lan: true })
   using output = captureOutput()
   await world.run(async () => {

@@ -43,7 +43,7 @@ it('mosaik group and the metrics show the size of a file and the progress of its
   }),
 )
 
-it('a state on disk shares no backup with other data, and mosaik restore names the way for its file', async () => {
+it('a state on disk shares no backup with other data, and mosaik restore names the way for its file', { tags: ['slow'] }, async () => {
   await simulate(async (scene, world) => {
     for (const label of ['ann', 'bob']) await (await member(scene, world, label, label)).group.execute(1)
     await expect(scene.mosaik('backup all.gz --group-secret sesame')).rejects.toThrow('save it alone with --only')
@@ -120,7 +120,7 @@ it('mosaik sql says how to read a group with its own machine', () =>
     await expect(scene.mosaik(['sql', 'SELECT 1', '--group-secret', 'sesame'])).rejects.toThrow(/"files".*sqliteMachine.*mosaik backup/)
   }))
 
-it('mosaik doctor names a state that a merge has set aside', () =>
+it('mosaik doctor names a state that a merge has set aside', { tags: ['slow'] }, () =>
   simulate(async (scene, world) => {
     const start = (label) => member({ ...scene, resubmit: true }, world, label)
     const both = [await start('ann'), await start('bob')]
@@ -132,9 +132,10 @@ it('mosaik doctor names a state that a merge has set aside', () =>
     await sleep(world.clock, 10_000)
     const findings = await scene.mosaik('doctor')
     expect(JSON.stringify(findings)).toMatch(new RegExp(`files has set a state aside on [^"]*: ${paths()[0]}`))
-  }))
+  }),
+)
 
-it('mosaik doctor shows differing versions of SQLite', () =>
+it('mosaik doctor shows differing versions of SQLite', { tags: ['slow'] }, () =>
   simulate(async (scene, world) => {
     for (const label of ['ann', 'bob']) await (await member(scene, world, label)).group.execute(1)
     expect(JSON.stringify(await scene.mosaik('doctor'))).not.toContain('SQLite 3')
@@ -142,7 +143,8 @@ it('mosaik doctor shows differing versions of SQLite', () =>
     await sleep(world.clock, 10_000)
     const findings = JSON.stringify(await scene.mosaik('doctor'))
     expect(findings).toMatch(/files runs [^"]*SQLite 3.0.0 on /)
-  }))
+  }),
+)
 
 it('a backup removes the part of a killed one', async () => {
   const directory = temporary()

@@ -10,15 +10,16 @@ const withDatabase = (test) =>
     await test((text, ...flags) => scene.mosaik(['sql', text, '--group-secret', 'sesame', ...flags]))
   })
 
-it('changes nothing without --write', () =>
+it('changes nothing without --write', { tags: ['slow'] }, () =>
   withDatabase(async (sql) => {
     for (const write of ['WITH a AS (SELECT 1) DELETE FROM t RETURNING v', 'PRAGMA user_version(3)', 'BEGIN; DROP TABLE t; COMMIT'])
       await expect(sql(`SELECT 1;\n${write}`)).rejects.toThrow(/^line 2: .*--write/)
     expect(await sql('BEGIN; SELECT * FROM t; PRAGMA user_version; ROLLBACK')).toEqual([{ v: 1 }, { user_version: 0 }])
     await expect(sql('SELECT 1', '--group-secret', 'other')).rejects.toThrow('no database of openSql has this key')
-  }))
+  }),
+)
 
-it('runs a script whole or not at all, and names the line that fails', () =>
+it('runs a script whole or not at all, and names the line that fails', { tags: ['slow'] }, () =>
   withDatabase(async (sql) => {
     for (const start of ['', 'PRAGMA foreign_keys=OFF;']) {
       const script = `${start}BEGIN;\r\n-- INSERT INTO t VALUES (1)\r\nINSERT INTO t\r\nVALUES (2);\r\nINSERT INTO t VALUES (1);\r\nCOMMIT;`
@@ -27,9 +28,10 @@ it('runs a script whole or not at all, and names the line that fails', () =>
     await sql('BEGIN; DELETE FROM t; ROLLBACK', '--write')
     expect(await sql('INSERT INTO t VALUES (3), (4)', '--write')).toEqual([{ statements: 1, changes: 2 }])
     expect(await sql('BEGIN; DELETE FROM t WHERE v = 3; SELECT * FROM t; COMMIT', '--write')).toEqual([{ v: 1 }, { v: 4 }])
-  }))
+  }),
+)
 
-it('says how to load a dump whose child table comes first', () =>
+it('says how to load a dump whose child table comes first', { tags: ['slow'] }, () =>
   withDatabase(async (sql) => {
     const dump = 'CREATE TABLE a (b REFERENCES b); INSERT INTO a VALUES (1); CREATE TABLE b (id PRIMARY KEY); INSERT INTO b VALUES (1);'
     for (const script of [dump, `BEGIN; ${dump} COMMIT`, `BEGIN; ${dump} COMMIT; ANALYZE`])
@@ -38,7 +40,8 @@ it('says how to load a dump whose child table comes first', () =>
       )
     await sql(`PRAGMA foreign_keys = OFF;\nBEGIN; ${dump} COMMIT`, '--write')
     expect(await sql('SELECT * FROM a')).toEqual([{ b: 1 }])
-  }))
+  }),
+)
 
 it('loses no column and no digit in JSON', () =>
   withDatabase(async (sql) => {

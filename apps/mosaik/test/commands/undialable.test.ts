@@ -2,7 +2,7 @@ import { sleep } from '@mosaik/core'
 import { expect, it } from 'vitest'
 import { simulate, Ticks } from './simulated.ts'
 
-it('doctor warns of a consumer that cannot connect to its producer, until it can', () =>
+it('doctor warns of a consumer that cannot connect to its producer, until it can', { tags: ['slow'] }, () =>
   simulate(async ({ node, mosaik }, world) => {
     await node('hub')
     const [ann, bob] = [await node('ann'), await node('bob')]
@@ -19,4 +19,5 @@ it('doctor warns of a consumer that cannot connect to its producer, until it can
     heal()
     await sleep(world.clock, 35_000)
     expect(await warnings()).toEqual([])
-  }))
+  }),
+)

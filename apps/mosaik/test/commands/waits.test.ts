@@ -73,7 +73,7 @@ it('pub ends when a slow consumer has all items, and fails with the number that 
   }),
 )
 
-it('pub names a consumer that does not subscribe', () =>
+it('pub names a consumer that does not subscribe', { tags: ['slow'] }, () =>
   simulate(async ({ node, mosaik }) => {
     const [ann, bob] = [await node('ann'), await node('bob')]
     ann.streams.consume(Ticks)
@@ -81,9 +81,10 @@ it('pub names a consumer that does not subscribe', () =>
     const warn = vi.fn<Logger['warn']>()
     expect(await mosaik('pub ticks 1', { logger: { ...silentLogger, warn } })).toMatchObject([{ sent: 1, consumers: 1 }])
     expect(warn.mock.calls).toEqual([[expect.stringContaining('have not subscribed'), 'bob']])
-  }))
+  }),
+)
 
-it('export --stale does not wait for a majority, and has the leased entries', () =>
+it('export --stale does not wait for a majority, and has the leased entries', { tags: ['slow'] }, () =>
   simulate(async (scene, world) => {
     const [ann, bob, eve] = await voters(scene, world)
     await eve.stock.insert('nuts', 2, { lease: true })
@@ -92,4 +93,5 @@ it('export --stale does not wait for a majority, and has the leased entries', ()
     using write = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
     await scene.mosaik('map stock export --stale --format csv')
     expect(write.mock.calls.map(([text]) => text).join('')).toBe('key,value\nbolts,1\nnuts,2\n')
-  }))
+  }),
+)

@@ -60,6 +60,7 @@ it(
 
 it(
   'idle workers share a burst',
+  { tags: ['slow'] },
   inFleet(async ({ workers, queue, pass, world, leader }) => {
     const taken = [0, 0, 0]
     const pods = await workers(3, (_, i) => (taken[i]++, pass(1_000)), { concurrency: 50 })
@@ -151,6 +152,7 @@ it.each([-8_000, 8_000])("a delay lasts as long as asked although the producer's
 
 it(
   'a time that is not finite is refused, and changes nothing',
+  { tags: ['slow'] },
   inFleet(async ({ web, queue }) => {
     const [delayed] = await queue.addBulk([...jobsOf(1, {}, { delay: 1e15 }), ...jobsOf(1)])
     const active = await web.worker(null).getNextJob('token')

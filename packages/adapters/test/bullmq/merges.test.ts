@@ -76,6 +76,7 @@ it(
 
 it(
   'releases a parent of which each side has completed one child',
+  { tags: ['slow'] },
   merging({
     before: (side) =>
       side.flows().add({ name: 'parent', queueName: 'parents', children: ['0', '1'].map((n) => ({ name: n, queueName: n })) }),
@@ -84,7 +85,7 @@ it(
   }),
 )
 
-it.each([0, 1])('keeps the jobs that one side has added while side %d has obliterated the queue', (remover) =>
+it.each([0, 1])('keeps the jobs that one side has added while side %d has obliterated the queue', { tags: ['slow'] }, (remover) =>
   merging({
     before: (side) => side.queue().addBulk(jobsOf(3)),
     async apart(side, n) {

@@ -33,6 +33,7 @@ it(
 
 it(
   'a worker closes in an outage, and after its network',
+  { tags: ['slow'] },
   onService({ replicas: 3 }, async ({ world, nodes, pass }) => {
     const programs = nodes.slice(0, 2).map((node) => programOn(node))
     const objects = programs.map((program) => [program.worker(async () => {}), program.events(), program.queue()])
@@ -60,19 +61,22 @@ it(
   }),
 )
 
-it.each(['replica', 'client'])('a closing %s takes no further job, and lets the running ones finish and report', (role) =>
-  onService({ replicas: 3 }, async ({ world, nodes, start, pass, logged }) => {
-    const node = role === 'client' ? await start({ client: true }) : nodes[1]
-    const [program, queue] = [programOn(node), programOn(nodes[0]).queue()]
-    const reports = program.queue('reports')
-    const worker = program.worker(() => pass(2_000), { concurrency: 2 }).on('completed', ({ id }) => reports.add(id, {}))
-    await Promise.all([queue.addBulk(jobsOf(5)), emitted(worker, 'active', 2)])
-    const began = world.now
-    await node.close()
-    expect(Math.round((world.now - began) / 1_000)).toBe(2)
-    expect(await queue.getJobCounts('completed', 'active', 'waiting')).toMatchObject({ completed: 2, active: 0, waiting: 3 })
-    expect([await programOn(nodes[0]).queue('reports').count(), await queue.getWorkersCount(), logged]).toEqual([2, 0, []])
-  })(),
+it.each(['replica', 'client'])(
+  'a closing %s takes no further job, and lets the running ones finish and report',
+  { tags: ['slow'] },
+  (role) =>
+    onService({ replicas: 3 }, async ({ world, nodes, start, pass, logged }) => {
+      const node = role === 'client' ? await start({ client: true }) : nodes[1]
+      const [program, queue] = [programOn(node), programOn(nodes[0]).queue()]
+      const reports = program.queue('reports')
+      const worker = program.worker(() => pass(2_000), { concurrency: 2 }).on('completed', ({ id }) => reports.add(id, {}))
+      await Promise.all([queue.addBulk(jobsOf(5)), emitted(worker, 'active', 2)])
+      const began = world.now
+      await node.close()
+      expect(Math.round((world.now - began) / 1_000)).toBe(2)
+      expect(await queue.getJobCounts('completed', 'active', 'waiting')).toMatchObject({ completed: 2, active: 0, waiting: 3 })
+      expect([await programOn(nodes[0]).queue('reports').count(), await queue.getWorkersCount(), logged]).toEqual([2, 0, []])
+    })(),
 )
 
 it(

@@ -8,6 +8,7 @@ const Events = defineTopic('events')
 
 it(
   'the child of a deposed leader does not claim the writes of its successor',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const [old, ...others] = await world.replicas()
     const client = await world.client()

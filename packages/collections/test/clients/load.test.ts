@@ -50,6 +50,7 @@ it(
 
 it(
   'a transaction whose second key follows from a busy first one gets its turn beside a replica',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const own = (await world.database()).writer(Counts)
     const counts = (await world.client()).writer(Counts, REMOTE)

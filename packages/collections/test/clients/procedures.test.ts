@@ -57,6 +57,7 @@ it(
 
 it(
   'a client that is cut off from the leader alone calls its own replica, and returns later',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const [replicas, client] = [await world.replicas(), await world.client()]
     const call = procedure(client)

@@ -59,6 +59,7 @@ it.each(['closed', 'killed'])('a client follows the successor of a replica that 
 
 it(
   'a client that is cut off from its replica waits for it, although another lineage leads',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const [own, db] = [await world.database(), await world.client()]
     await db.writer(Rows, { copy: false }).set('n', 1)

@@ -54,6 +54,7 @@ it.each(['client', 'replica'])('a handle without a copy fetches and writes on a 
 
 it(
   'a transaction without copies is stopped at each missing key, even if it catches that, and leaves no key behind',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const [leader] = await world.replicas()
     await leader.writer(Orders).extend(Array.from({ length: 100 }, (_, i) => [i, i + 1]))
@@ -79,6 +80,7 @@ it(
 
 it(
   'clients with and without copies take turns at one key',
+  { tags: ['slow'] },
   withClients(async (world) => {
     const [leader] = await world.replicas()
     const maps = [leader.writer(Orders)]
@@ -90,6 +92,7 @@ it(
 
 it(
   'a worker without a copy holds only its own jobs, and another client gets their results',
+  { tags: ['slow'] },
   withClients(async (world) => {
     await world.replicas()
     const [web, pod] = [await world.client(), await world.client()]

@@ -19,6 +19,7 @@ function cutAnswers(world, others, db) {
 
 it(
   'has set and delete, in a database and on one Map',
+  { tags: ['slow'] },
   inWorld(async (world) => {
     const { db, stock } = open(await world.database())
     for (const transact of [(body) => stock.transaction(body), (body) => db.transaction((tx) => body(tx.in(stock)))]) {
@@ -405,6 +406,7 @@ it(
 
 it(
   'transactions that only increment a key do not wait for each other',
+  { tags: ['slow'] },
   inWorld(async (world) => {
     const { db, stock } = open((await world.three())[1])
     await Promise.all(Array.from({ length: 500 }, () => db.transaction((tx) => tx.in(stock).increment('n'), { timeout: 200 })))
@@ -457,6 +459,7 @@ it(
 
 it(
   'the times of jobs and entries are right although their transaction has waited',
+  { tags: ['slow'] },
   inWorld(async (world) => {
     const { db, stock, mails, events } = open((await world.three())[1])
     const at = world.nodeOf(db).endpoint.clock.now() + 3_000
@@ -502,20 +505,23 @@ it(
   }),
 )
 
-it.each(['increment', 'insert'])('%ss of its own node do not starve a transaction that meets their key only in a later run', (method) =>
-  inWorld(async (world) => {
-    const { db, stock } = open((await world.three())[1])
-    let [isDone, runs, n] = [false, 0, 0]
-    const floods = [0, 1, 2, 3].map(async (i) => {
-      for (await world.sleep(i); !isDone;) await db.transaction((tx) => tx.in(stock)[method]('votes 2', ++n))
-    })
-    await stock.insert('round', 1)
-    await world.sleep(100)
-    const count = (tx) => [runs++, tx.in(stock).insert('result', tx.in(stock).get(`votes ${tx.in(stock).get('round')}`) ?? 0)]
-    await Promise.all([stock.insert('round', 2), db.transaction(count, { timeout: '2s' })]).finally(() => (isDone = true))
-    await Promise.all(floods)
-    expect(runs).toBeLessThan(8) // each of the four writers may be in front of it
-  })(),
+it.each(['increment', 'insert'])(
+  '%ss of its own node do not starve a transaction that meets their key only in a later run',
+  { tags: ['slow'] },
+  (method) =>
+    inWorld(async (world) => {
+      const { db, stock } = open((await world.three())[1])
+      let [isDone, runs, n] = [false, 0, 0]
+      const floods = [0, 1, 2, 3].map(async (i) => {
+        for (await world.sleep(i); !isDone;) await db.transaction((tx) => tx.in(stock)[method]('votes 2', ++n))
+      })
+      await stock.insert('round', 1)
+      await world.sleep(100)
+      const count = (tx) => [runs++, tx.in(stock).insert('result', tx.in(stock).get(`votes ${tx.in(stock).get('round')}`) ?? 0)]
+      await Promise.all([stock.insert('round', 2), db.transaction(count, { timeout: '2s' })]).finally(() => (isDone = true))
+      await Promise.all(floods)
+      expect(runs).toBeLessThan(8) // each of the four writers may be in front of it
+    })(),
 )
 
 it(

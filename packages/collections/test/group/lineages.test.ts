@@ -51,7 +51,7 @@ describe('a lineage that loses a merge', () => {
 })
 
 describe('the only writer', () => {
-  it('restarts with a new key, and gets the state from its readers', async () => {
+  it('restarts with a new key, and gets the state from its readers', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('lone')
     const [a, b, c] = await world.some(3)
     const writer = a!.collections.writer(Prices)

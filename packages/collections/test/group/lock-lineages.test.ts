@@ -75,7 +75,7 @@ describe('a merge', () => {
 })
 
 describe('with quorum', () => {
-  it('even a first lineage in memory grants nothing for 20 s, but a new leader does not wait again', async () => {
+  it('even a first lineage in memory grants nothing for 20 s, but a new leader does not wait again', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('first')
     const nodes = await world.some(3)
     const all = nodes.map(({ collections }) => collections.writer(Locks, { quorum: 2 }))
@@ -134,7 +134,7 @@ describe('with quorum', () => {
     expect(attempt.grantedAt! - healedAt).toBeGreaterThanOrEqual(20_000)
   })
 
-  it('does not wait after a short pause that follows a long one in the same term', async () => {
+  it('does not wait after a short pause that follows a long one in the same term', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('two pauses')
     const all = await members(world, 3, { quorum: 2 })
     for (const ms of [20_000, 3_500]) {
@@ -163,7 +163,7 @@ describe('with quorum', () => {
   it.each([
     { witness: 'has had a quorum all the time', waits: false },
     { witness: 'was away too', waits: true },
-  ])('if a new leader was away for long, and the other member $witness, waiting again is $waits', async ({ waits }) => {
+  ])('if a new leader was away for long, and the other member $witness, waiting again is $waits', { tags: ['slow'] }, async ({ waits }) => {
     await using world = new CollectionWorld('witness')
     const [a, b] = await members(world, 2, { quorum: 2 })
     const node = await world.node({ logger: silentLogger })
@@ -198,7 +198,7 @@ describe('with quorum', () => {
     expect(token).toBeGreaterThan(first.lock!.token)
   })
 
-  it("a request in the old leader's uncommitted log gives a child lineage no second holder", async () => {
+  it("a request in the old leader's uncommitted log gives a child lineage no second holder", { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('tail')
     const options = { quorum: 2, leaseTimeout: '20s' } as const
     const [a, b, c] = await members(world, 3, options)

@@ -104,7 +104,7 @@ describe.each([2, 3])('%i members of which one has other types', (count) => {
   })
 })
 
-it('a late member keeps the misfits in its snapshot, and reports them', async () => {
+it('a late member keeps the misfits in its snapshot, and reports them', { tags: ['slow'] }, async () => {
   await using world = new CollectionWorld('late')
   const [a, b, c] = await members(world, 3)
   const [one, two] = [a!, b!].map(({ collections }) => collections.writer(Loose))

@@ -113,7 +113,7 @@ describe('timers', () => {
     }
   })
 
-  it('change the version only when they fire, and cost nothing while there is none', async () => {
+  it('change the version only when they fire, and cost nothing while there is none', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('quiet')
     const [leader, { items } = leader!] = await group(world, 3)
     await world.run(items.add(0, 10_000))

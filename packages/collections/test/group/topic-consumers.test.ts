@@ -28,7 +28,7 @@ function consume({ node, topic }: Pick<Member, 'node' | 'topic'>, ms = 0, option
 }
 
 describe('a consumer', () => {
-  it('gets one entry at a time and in order, and its cursor is stored within 1 s', async () => {
+  it('gets one entry at a time and in order, and its cursor is stored within 1 s', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('order')
     const [a, b] = await members(world, 3)
     const consumer = consume(a, 3_000)
@@ -60,7 +60,7 @@ describe('a consumer', () => {
     expect([await seenFrom({ from: 9 }), metric(a.node, 'missed')]).toEqual(['7h-2 8i 9j', ['2']])
   })
 
-  it('gets an entry again when its handler throws, after 1 s at first and 60 s at most', async () => {
+  it('gets an entry again when its handler throws, after 1 s at first and 60 s at most', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('throws')
     const [{ topic, warnings }] = await members(world, 1)
     await append(world, topic, 'ab')
@@ -106,26 +106,30 @@ describe('a consumer', () => {
     expect([slow.abortCode(), next.seen()]).toEqual(['ERR_CLOSED', '0a'])
   })
 
-  it.each(['cut off', 'paused'])('that is %s gives way, and the entries after the stored position come again', async (fault) => {
-    await using world = new CollectionWorld('lost')
-    const [a] = await members(world, 3)
-    const node = await world.node()
-    const topic = node.collections.writer(ordersOf(), { preference: 'observer', leaseTimeout: '2s' })
-    await append(world, a.topic, 'abcdef')
-    const first = consume({ node, topic }, 1_000)
-    await world.until(() => a.topic.cursors.get('c') === 1, () => 'the first store') // prettier-ignore
-    const codes: (string | undefined)[] = []
-    const second = a.topic.consume('c', (entry) => void codes.push(`${textOf(entry)} ${first.abortCode()}`))
-    const heal = fault === 'paused' ? (world.sim.pause(node.endpoint), () => world.sim.resume(node.endpoint)) : world.partition(node)
-    await world.pass(3_100)
-    expect([codes[0], codes.length]).toEqual(['1b ERR_LEASE_LOST', 5])
-    const seen = first.seen()
-    heal()
-    await world.run(second.close())
-    await append(world, a.topic, 'g')
-    await world.until(() => a.topic.cursors.get('c') === 7, () => 'the first consumer to take over again') // prettier-ignore
-    expect([first.seen(), first.abortCode()]).toEqual([`${seen} 6g`, undefined])
-  })
+  it.each(['cut off', 'paused'])(
+    'that is %s gives way, and the entries after the stored position come again',
+    { tags: ['slow'] },
+    async (fault) => {
+      await using world = new CollectionWorld('lost')
+      const [a] = await members(world, 3)
+      const node = await world.node()
+      const topic = node.collections.writer(ordersOf(), { preference: 'observer', leaseTimeout: '2s' })
+      await append(world, a.topic, 'abcdef')
+      const first = consume({ node, topic }, 1_000)
+      await world.until(() => a.topic.cursors.get('c') === 1, () => 'the first store') // prettier-ignore
+      const codes: (string | undefined)[] = []
+      const second = a.topic.consume('c', (entry) => void codes.push(`${textOf(entry)} ${first.abortCode()}`))
+      const heal = fault === 'paused' ? (world.sim.pause(node.endpoint), () => world.sim.resume(node.endpoint)) : world.partition(node)
+      await world.pass(3_100)
+      expect([codes[0], codes.length]).toEqual(['1b ERR_LEASE_LOST', 5])
+      const seen = first.seen()
+      heal()
+      await world.run(second.close())
+      await append(world, a.topic, 'g')
+      await world.until(() => a.topic.cursors.get('c') === 7, () => 'the first consumer to take over again') // prettier-ignore
+      expect([first.seen(), first.abortCode()]).toEqual([`${seen} 6g`, undefined])
+    },
+  )
 })
 
 describe('seek', () => {

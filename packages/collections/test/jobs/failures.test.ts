@@ -117,7 +117,7 @@ describe('failedRetention', () => {
     expect(idsOf(queue)).toEqual(['b', 'd'])
   })
 
-  it('counts the age from the failure, however long the queue was idle, and spares a retried job', async () => {
+  it('counts the age from the failure, however long the queue was idle, and spares a retried job', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('failed age', { failedRetention: { age: '10s' } })
     const queue = await world.queue()
     await world.pass(60_000)

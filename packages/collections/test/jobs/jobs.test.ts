@@ -152,7 +152,7 @@ describe('jobs with one key', () => {
 })
 
 describe('result', () => {
-  it('rejects for a job that is not there or is removed, on an abort, and when the handle closes', async () => {
+  it('rejects for a job that is not there or is removed, on an abort, and when the handle closes', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('missing')
     const [a, b] = [await world.queue(), await world.observer()]
     expect(await world.run(outcome(b.result('none')))).toBe('ERR_NOT_FOUND')
@@ -204,7 +204,7 @@ describe('the capacity', () => {
     expect(await closed).toBe('ERR_CLOSED')
   })
 
-  it('admits waiting calls in order, with one more write each', async () => {
+  it('admits waiting calls in order, with one more write each', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('line', { capacity: 3 })
     const queue = await world.queue()
     const ids = Array.from({ length: 100 }, (_, i) => `job${i}`)

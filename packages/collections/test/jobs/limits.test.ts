@@ -20,7 +20,7 @@ describe('a rate limit', () => {
     expect(Math.min(...starts.slice(5).map((at, i) => at - starts[i]))).toBeGreaterThanOrEqual(1_000)
   })
 
-  it('leaves jobs waiting in the order of priority, counts retries, and does not delay a close', async () => {
+  it('leaves jobs waiting in the order of priority, counts retries, and does not delay a close', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('rate order', { rateLimit: { max: 1, per: '1m' }, backoff: { initial: 0 } })
     const queue = await world.queue()
     const started = []
@@ -52,7 +52,7 @@ describe('a rate limit', () => {
 })
 
 describe("a queue's concurrency", () => {
-  it('holds for all workers together, and frees the places of lost and removed jobs', async () => {
+  it('holds for all workers together, and frees the places of lost and removed jobs', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('concurrency', { concurrency: 2 })
     const [queue, dying] = await world.voters()
     const manual = new Manual()
@@ -143,7 +143,7 @@ describe('the options of a queue', () => {
 })
 
 describe('times', () => {
-  it('tell when a job was added, started and finished, and how long the oldest one has waited', async () => {
+  it('tell when a job was added, started and finished, and how long the oldest one has waited', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('times')
     const [queue, other] = await world.voters()
     const manual = new Manual()

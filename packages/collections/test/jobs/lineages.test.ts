@@ -95,7 +95,7 @@ describe('limits, times, stacks, dates and a pause', () => {
 })
 
 describe('a queue', () => {
-  it.each([4, 4_096])('continues from its disk after a crash, with a log of %i entries', async (entries) => {
+  it.each([4, 4_096])('continues from its disk after a crash, with a log of %i entries', { tags: ['slow'] }, async (entries) => {
     await using world = new QueueWorld('disk')
     const disk = world.sim.disk('disk')
     const stored = (): OpenOptions => ({
@@ -124,7 +124,7 @@ describe('a queue', () => {
     await expectToContinue(world, second)
   })
 
-  it('is restored from the items of a snapshot, in place of what it had', async () => {
+  it('is restored from the items of a snapshot, in place of what it had', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('restore')
     const saved = new TestCopy(workQueueMachine({ id }))
     const [lease, retention] = ['0'.repeat(16), [9, 999, 999_999]]
@@ -172,7 +172,7 @@ describe('a fork', () => {
     await expectKept(queues[0])
   })
 
-  it('ends a pause that one side has ended', async () => {
+  it('ends a pause that one side has ended', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('resumed')
     const queues = await world.voters()
     await world.run(queues[0].pause())
@@ -202,7 +202,7 @@ describe('a fork', () => {
     await world.wait(() => started.includes('tick'))
   })
 
-  it('keeps a job that was added again, unless the other side has also added or retried its id', async () => {
+  it('keeps a job that was added again, unless the other side has also added or retried its id', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('again', { attempts: 1 })
     const queues = await world.voters()
     const [ours, , theirs] = queues
@@ -224,7 +224,7 @@ describe('a fork', () => {
     ])
   })
 
-  it('takes a job that was added again with the same data, and then retried, for the earlier one', async () => {
+  it('takes a job that was added again with the same data, and then retried, for the earlier one', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('retried', { attempts: 1 })
     const queues = await world.voters()
     const [ours, , theirs] = queues
@@ -241,7 +241,7 @@ describe('a fork', () => {
     expect([ours.get('job')?.state, runs]).toEqual(['completed', 1])
   })
 
-  it("keeps what either side has completed, and aborts the ended side's attempts", async () => {
+  it("keeps what either side has completed, and aborts the ended side's attempts", { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('completed')
     const queues = await world.voters()
     const [[ours, , theirs], here, there] = [queues, new Manual(), new Manual()]

@@ -81,7 +81,7 @@ describe('an outage costs each job one attempt, and then all run at once:', () =
     expect(world.running).toEqual(inAttempt(2))
   })
 
-  it('all disks hang', async () => {
+  it('all disks hang', { tags: ['slow'] }, async () => {
     await using world = new Service('disks', 'disk', { attempts: 2 })
     const replicas = await world.start()
     await world.startJobs()

@@ -52,7 +52,7 @@ describe.each([
     await world.wait(() => queue.get('blocks').state === 'active', ms)
   })
 
-  it('that is blocked gets to no other voter, although those two reconnect meanwhile', async () => {
+  it('that is blocked gets to no other voter, although those two reconnect meanwhile', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('reconnected', { consensus: {} })
     const { node, others, queue, later } = await running(world, victim, ['blocks'])
     world.sim.pause(node.endpoint)
@@ -64,7 +64,7 @@ describe.each([
 })
 
 describe('suspect jobs', () => {
-  it('wait until the group can spare a voter, and then risk only that one, beside ordinary jobs', async () => {
+  it('wait until the group can spare a voter, and then risk only that one, beside ordinary jobs', { tags: ['slow'] }, async () => {
     await using world = new QueueWorld('suspects', { consensus: {} })
     const { node, queue, later } = await running(world, 1, ['a', 'b'], { attempts: 2 })
     world.crash(node)
@@ -159,17 +159,21 @@ describe('a worker', () => {
   })
 })
 
-it('a suspect job in a group of two runs on a replacement that has connected before the bond of the dead voter ends', async () => {
-  await using world = new QueueWorld('early replacement', { consensus: {} })
-  const queue = await world.queue()
-  const second = await world.queue()
-  const manual = new Manual()
-  second.work(manual.handler)
-  await world.add(queue, ['a'], { attempts: 2 })
-  await world.wait(() => manual.ids.length === 1)
-  world.sim.pause(world.nodeOf(second).endpoint)
-  const later = new Manual()
-  world.open(await world.node()).work(later.handler)
-  await world.pass(60_000)
-  expect(later.ids).toEqual(['a'])
-})
+it(
+  'a suspect job in a group of two runs on a replacement that has connected before the bond of the dead voter ends',
+  { tags: ['slow'] },
+  async () => {
+    await using world = new QueueWorld('early replacement', { consensus: {} })
+    const queue = await world.queue()
+    const second = await world.queue()
+    const manual = new Manual()
+    second.work(manual.handler)
+    await world.add(queue, ['a'], { attempts: 2 })
+    await world.wait(() => manual.ids.length === 1)
+    world.sim.pause(world.nodeOf(second).endpoint)
+    const later = new Manual()
+    world.open(await world.node()).work(later.handler)
+    await world.pass(60_000)
+    expect(later.ids).toEqual(['a'])
+  },
+)

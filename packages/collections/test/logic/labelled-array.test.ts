@@ -16,7 +16,7 @@ function expectToMatch(array: LabelledArray<unknown>, model: Model): void {
   expect(JSON.stringify([[...array.values()], found])).toBe(JSON.stringify([all, wanted]))
 }
 
-it('agrees with a Map, and leaves its clones unchanged', () => {
+it('agrees with a Map, and leaves its clones unchanged', { tags: ['slow'] }, () => {
   const steps = fc.array(fc.tuple(positions, fc.constantFrom(...LABELS, 'delete' as const, 'delete' as const, 'clone' as const)), {
     minLength: 30,
   })

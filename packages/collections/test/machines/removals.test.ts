@@ -94,7 +94,7 @@ describe('a large removal', () => {
     ['priority-queue', 'removeRange', [{ from: 11, to: COUNT }], COUNT - 11, stamps(11, COUNT - 1), 11],
     ['topic', 'append', [0, null, null, [10, null, null], 0], COUNT, stamps(1, COUNT - 9), 10],
     ['topic', 'restoreWith', [[], true], undefined, stamps(1, COUNT), 0],
-  ])('takes small steps in %s.%s, of which readers see only the last', (kind, method, args, reply, dropped, size) => {
+  ])('takes small steps in %s.%s, of which readers see only the last', { tags: ['slow'] }, (kind, method, args, reply, dropped, size) => {
     const member = filled(kind, method !== 'clear')
     expect(writeInSteps(member, method, ...args)).toEqual({ reply, covered: [`s:${COUNT + 1}`, ...dropped] })
     expect(member.collection.size).toBe(size)

@@ -94,7 +94,7 @@ const EXCHANGING: readonly Exchanging[] = [
 ]
 
 describe.each(Object.entries(VALUES))('a value with %s', (_, { types, inputs: [first, second, next], read }) => {
-  test('is accepted back as expected, also after it was copied', () => {
+  test('is accepted back as expected, also after it was copied', { tags: ['slow'] }, () => {
     for (const { create, put, exchange } of EXCHANGING) {
       for (const copy of COPIES) {
         const { writer, reader } = group(create, ...types)
@@ -107,7 +107,7 @@ describe.each(Object.entries(VALUES))('a value with %s', (_, { types, inputs: [f
     }
   })
 
-  test('fails the exchange after a change, whether or not the replica has seen it', () => {
+  test('fails the exchange after a change, whether or not the replica has seen it', { tags: ['slow'] }, () => {
     for (const { create, put, exchange } of EXCHANGING) {
       for (const copy of COPIES) {
         const { writer, reader, deliver } = group(create, ...types)

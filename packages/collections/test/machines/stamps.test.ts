@@ -104,7 +104,7 @@ describe.each(KINDS)('a large %s', (_, create, entries) => {
     expect([empty.machine.size, empty.report?.dropped]).toEqual([0, 0])
   })
 
-  it('loses no entry to malformed or repeated records, and counts them', () => {
+  it('loses no entry to malformed or repeated records, and counts them', { tags: ['slow'] }, () => {
     const member = filled(6_000)
     const { records, coverage } = member.contribution()
     const [first, second, ...rest] = [...records] as [Uint8Array, Uint8Array]

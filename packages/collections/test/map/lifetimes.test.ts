@@ -200,7 +200,7 @@ describe('a leased entry', () => {
     expect(keysOf(map)).toBe('conflict flag')
   })
 
-  it('is not inserted again after its owner has removed it by a comparison while there was no leader', async () => {
+  it('is not inserted again after its owner has removed it by a comparison while there was no leader', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('leaderless')
     const { nodes, maps } = await trio(world)
     const owner = nodes[2].collections.writer(Numbers, { leaseTimeout: '2s' })
@@ -234,24 +234,28 @@ describe('a leased entry', () => {
     },
   )
 
-  it('is not inserted again after a transaction of its owner has removed it while the next lease was being opened', async () => {
-    await using world = new CollectionWorld('opening')
-    const { nodes, maps } = await trio(world)
-    const node = await world.node()
-    const owner = node.collections.writer(Numbers, { preference: 'observer', leaseTimeout: '1s' })
-    await world.run(owner.extend(['kept', 'removed'].map((key) => [key, 1]), { lease: true })) // prettier-ignore
-    const heal = world.partition(node)
-    await world.pass(3_000)
-    heal()
-    // The leader has the next lease before the owner learns of it.
-    while (counted(nodes[0], 'leases_active') === 0) await world.pass(1)
-    expect(owner.size).toBe(0)
-    await world.run(owner.transaction((tx) => tx.remove('removed')))
-    await world.pass(5_000)
-    expect(keysOf(maps[0])).toBe('kept')
-  })
+  it(
+    'is not inserted again after a transaction of its owner has removed it while the next lease was being opened',
+    { tags: ['slow'] },
+    async () => {
+      await using world = new CollectionWorld('opening')
+      const { nodes, maps } = await trio(world)
+      const node = await world.node()
+      const owner = node.collections.writer(Numbers, { preference: 'observer', leaseTimeout: '1s' })
+      await world.run(owner.extend(['kept', 'removed'].map((key) => [key, 1]), { lease: true })) // prettier-ignore
+      const heal = world.partition(node)
+      await world.pass(3_000)
+      heal()
+      // The leader has the next lease before the owner learns of it.
+      while (counted(nodes[0], 'leases_active') === 0) await world.pass(1)
+      expect(owner.size).toBe(0)
+      await world.run(owner.transaction((tx) => tx.remove('removed')))
+      await world.pass(5_000)
+      expect(keysOf(maps[0])).toBe('kept')
+    },
+  )
 
-  it('keeps the order of calls that were made while the lease ran out', async () => {
+  it('keeps the order of calls that were made while the lease ran out', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('order')
     const [map] = (await trio(world)).maps
     const node = await world.node()

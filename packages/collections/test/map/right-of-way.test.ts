@@ -32,7 +32,7 @@ describe('a transaction beside a stream of plain writes', () => {
     expect(maps[0].get('n')).toBe(6e6 + count)
   })
 
-  it('commits beside calls of set, which keep their order among the other writes', async () => {
+  it('commits beside calls of set, which keep their order among the other writes', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('sets')
     const { maps } = await trio(world)
     const events = collected(maps[2].watch({ prefix: 'n' }))
@@ -58,7 +58,7 @@ describe('a transaction beside a stream of plain writes', () => {
   it.each([
     ['a key that other transactions of its node read too', () => 'settings'],
     ['another key in each run', (run) => `id ${run}`],
-  ])('commits if it first reads %s', async (_, keyOf) => {
+  ])('commits if it first reads %s', { tags: ['slow'] }, async (_, keyOf) => {
     await using world = new CollectionWorld('first key')
     const { maps } = await trio(world)
     let runs = 0
@@ -69,7 +69,7 @@ describe('a transaction beside a stream of plain writes', () => {
     expect(runs).toBeLessThan(8)
   })
 
-  it('commits although smaller transactions of its node read some of its keys', async () => {
+  it('commits although smaller transactions of its node read some of its keys', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('smaller')
     const { maps } = await trio(world)
     let runs = 0
@@ -82,7 +82,7 @@ describe('a transaction beside a stream of plain writes', () => {
     expect(runs).toBeLessThan(8)
   })
 
-  it('holds the writes only briefly if it gives up', async () => {
+  it('holds the writes only briefly if it gives up', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('gives up')
     const { maps, nodes } = await trio(world)
     // A held write takes five commits' time, so the bound needs a known latency.

@@ -95,18 +95,24 @@ describe('a transaction', () => {
 const DISTANCE = ON_CLIENT ? 1.5 : 1
 
 describe('transactions that compete', () => {
-  it('commit 150 updates of one key from three nodes in a few round trips, and waste at most one chain of each node', async () => {
-    await using world = new CollectionWorld('hot')
-    const { nodes, maps } = await trio(world)
-    const [before, began] = [maps[0].version.index, world.sim.now]
-    const results = await world.run(Promise.all(maps.map((map) => Promise.all(Array.from({ length: 50 }, () => map.update('n', plusOne))))))
-    const values = results.map((list) => list.map(({ result }) => result as number))
-    expect(values.flat().sort((a, b) => a - b)).toEqual(Array.from({ length: 150 }, (_, i) => i + 1))
-    expect(world.sim.now - began).toBeLessThan(60 * DISTANCE)
-    await world.pass(100)
-    expect(maps[0].version.index - before).toBeLessThan(300)
-    expect(nodes.reduce((sum, node) => sum + counted(node, 'map_conflicts'), 0)).toBeGreaterThan(1)
-  })
+  it(
+    'commit 150 updates of one key from three nodes in a few round trips, and waste at most one chain of each node',
+    { tags: ['slow'] },
+    async () => {
+      await using world = new CollectionWorld('hot')
+      const { nodes, maps } = await trio(world)
+      const [before, began] = [maps[0].version.index, world.sim.now]
+      const results = await world.run(
+        Promise.all(maps.map((map) => Promise.all(Array.from({ length: 50 }, () => map.update('n', plusOne))))),
+      )
+      const values = results.map((list) => list.map(({ result }) => result as number))
+      expect(values.flat().sort((a, b) => a - b)).toEqual(Array.from({ length: 150 }, (_, i) => i + 1))
+      expect(world.sim.now - began).toBeLessThan(60 * DISTANCE)
+      await world.pass(100)
+      expect(maps[0].version.index - before).toBeLessThan(300)
+      expect(nodes.reduce((sum, node) => sum + counted(node, 'map_conflicts'), 0)).toBeGreaterThan(1)
+    },
+  )
 
   it('do not let a loop on the leader starve a distant node', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('distant')

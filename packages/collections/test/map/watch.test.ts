@@ -124,25 +124,29 @@ describe('watch', () => {
     expect(lists.map((list) => [list[0]?.type, list.at(-1)?.entries[0]?.value])).toEqual([[ON_CLIENT ? 'reset' : 'write', 3], ['reset', 3], ['reset', 3]]) // prettier-ignore
   })
 
-  it('resets on the side of a fork that ends, and on the other only where the merge has changed the range', async () => {
-    await using world = new CollectionWorld('merge')
-    const three = await trio(world)
-    const [ours, , theirs] = three.maps
-    const merge = await fork(world, three)
-    const [changed, unchanged, ended] = [ours.watch({ prefix: 'a' }), ours.watch({ prefix: 'b' }), theirs.watch({ prefix: 'b' })].map(
-      collected,
-    )
-    await world.run(ours.insert('b', 1))
-    const { version } = await world.run(theirs.insert('a', 2))
-    await merge()
-    expect(changed!.map(brief)).toEqual(['reset', 'reset a:->2'])
-    expect(unchanged!.map(brief)).toEqual(['reset', 'write b:->1', ...(ON_CLIENT ? ['reset b:->1'] : [])])
-    expect(ended!.filter(({ type }) => type === 'reset').length).toBeGreaterThan(1)
-    expect(ended!.at(-1)?.entries).toMatchObject([{ key: 'b', value: 1 }])
-    for (const map of [ours, theirs]) expect(await firstAfter(world, map, version)).toBe('reset')
-    await world.run(ours.increment('a'))
-    expect(await firstAfter(world, ours, changed![1]!.version)).toBe('write')
-  })
+  it(
+    'resets on the side of a fork that ends, and on the other only where the merge has changed the range',
+    { tags: ['slow'] },
+    async () => {
+      await using world = new CollectionWorld('merge')
+      const three = await trio(world)
+      const [ours, , theirs] = three.maps
+      const merge = await fork(world, three)
+      const [changed, unchanged, ended] = [ours.watch({ prefix: 'a' }), ours.watch({ prefix: 'b' }), theirs.watch({ prefix: 'b' })].map(
+        collected,
+      )
+      await world.run(ours.insert('b', 1))
+      const { version } = await world.run(theirs.insert('a', 2))
+      await merge()
+      expect(changed!.map(brief)).toEqual(['reset', 'reset a:->2'])
+      expect(unchanged!.map(brief)).toEqual(['reset', 'write b:->1', ...(ON_CLIENT ? ['reset b:->1'] : [])])
+      expect(ended!.filter(({ type }) => type === 'reset').length).toBeGreaterThan(1)
+      expect(ended!.at(-1)?.entries).toMatchObject([{ key: 'b', value: 1 }])
+      for (const map of [ours, theirs]) expect(await firstAfter(world, map, version)).toBe('reset')
+      await world.run(ours.increment('a'))
+      expect(await firstAfter(world, ours, changed![1]!.version)).toBe('write')
+    },
+  )
 
   it('ends with its handle or by return(), and rejects with the reason of an abort', async () => {
     await using world = new CollectionWorld('ends')

@@ -97,7 +97,7 @@ describe('the same seed', () => {
     }
   })
 
-  it('gives a different trace than another seed', async () => {
+  it('gives a different trace than another seed', { tags: ['slow'] }, async () => {
     const hashes = await Promise.all([1, 2, 3].map((seed) => campaign(seed)))
     expect(new Set(hashes.map(({ hash }) => hash)).size).toBe(3)
   })

@@ -83,7 +83,7 @@ it('survives every wrong type in every field of a response and of an error', { t
   await survives(shapes.map((shape) => (t) => packet({ t, ...shape })))
 })
 
-it('survives several wrong fields at once, and damaged bytes', async () => {
+it('survives several wrong fields at once, and damaged bytes', { tags: ['slow'] }, async () => {
   const prng = seededPrng(1)
   const mutate = (t: string): Buffer => {
     const r = { ...ITEM, [pick(prng, INNER)]: pick(prng, WRONG), [pick(prng, INNER)]: pick(prng, WRONG) }

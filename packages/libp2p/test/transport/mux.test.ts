@@ -286,7 +286,7 @@ describe('frames that break the rules end the connection', () => {
     expect(side.opened).toHaveLength(2)
   })
 
-  it('and noise does no other harm', () => {
+  it('and noise does no other harm', { tags: ['slow'] }, () => {
     let seed = 1
     const random = (): number => (seed = (seed * 48_271) % 2_147_483_647)
     for (let round = 0; round < 2000; round++) {

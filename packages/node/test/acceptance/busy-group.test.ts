@@ -53,22 +53,25 @@ it('members that are all slow to apply stay ready', { tags: ['slow'] }, () =>
   }),
 )
 
-it.each(['a client', 'many clients', 'the leader'])('a burst of queries from %s delays no write, and causes no election', (source) =>
-  stage(3, async (scene) => {
-    const { node, client, replica, others, runs } = await service(scene)
-    const join = () => node.groups.join({ key, machine: new Reports(scene, node), copy: false })
-    const callers = source === 'many clients' ? await times(50, join) : [source === 'a client' ? client : replica.group]
-    await replica.group.transferLeadership(replica.node.local.id)
-    await scene.pass(1_000)
-    const { term } = replica.group
-    const burst = times(400, (_, i) => callers[i % callers.length].query(10))
-    await scene.pass(200)
-    const began = scene.world.now
-    await others[0].group.execute(1)
-    expect(scene.world.now - began).toBeLessThan(400)
-    await burst
-    expect([runs(), others[0].group.term]).toEqual([400, term])
-  }),
+it.each(['a client', 'many clients', 'the leader'])(
+  'a burst of queries from %s delays no write, and causes no election',
+  { tags: ['slow'] },
+  (source) =>
+    stage(3, async (scene) => {
+      const { node, client, replica, others, runs } = await service(scene)
+      const join = () => node.groups.join({ key, machine: new Reports(scene, node), copy: false })
+      const callers = source === 'many clients' ? await times(50, join) : [source === 'a client' ? client : replica.group]
+      await replica.group.transferLeadership(replica.node.local.id)
+      await scene.pass(1_000)
+      const { term } = replica.group
+      const burst = times(400, (_, i) => callers[i % callers.length].query(10))
+      await scene.pass(200)
+      const began = scene.world.now
+      await others[0].group.execute(1)
+      expect(scene.world.now - began).toBeLessThan(400)
+      await burst
+      expect([runs(), others[0].group.term]).toEqual([400, term])
+    }),
 )
 
 const BLOCKED = { code: 'ERR_OFFLINE', message: expect.stringContaining('may have blocked its member') }
@@ -161,7 +164,7 @@ it('a query moves from a replica that was silent and then has no leader', () =>
     expect(runs()).toBe(2)
   }))
 
-it('a running query stays behind when its client moves to a nearer member', () =>
+it('a running query stays behind when its client moves to a nearer member', { tags: ['slow'] }, () =>
   stage(
     9,
     async (scene) => {
@@ -178,4 +181,5 @@ it('a running query stays behind when its client moves to a nearer member', () =
       expect((await answer).result).toBe('first')
     },
     { latency: { min: 20, max: 20 } },
-  ))
+  ),
+)

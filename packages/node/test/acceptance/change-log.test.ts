@@ -19,7 +19,7 @@ async function service(scene, count) {
 
 const ofGroups = (lines) => lines.splice(0).flatMap((line) => /group orders-\d+: (.*)/.exec(line)?.[1] ?? [])
 
-it('a member logs its leader, its voters and its readiness, each when it changes', () =>
+it('a member logs its leader, its voters and its readiness, each when it changes', { tags: ['slow'] }, () =>
   stage(1, async (scene) => {
     const members = await service(scene, 1)
     const old = members.find(({ groups }) => groups[0].isLeader)
@@ -48,7 +48,8 @@ it('a member logs its leader, its voters and its readiness, each when it changes
 
     await survivor.node.close()
     expect(ofGroups(survivor.lines.info).filter((line) => line.includes('not ready'))).toEqual([])
-  }))
+  }),
+)
 
 it('a failover of many groups logs a few lines, and counts the others', { tags: ['slow'] }, () =>
   stage(2, async (scene) => {

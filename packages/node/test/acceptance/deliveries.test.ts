@@ -36,7 +36,7 @@ describe.each(['disconnect', 'drop', 'wait'])('with lagging: %s', (lagging) => {
     [40_000, undefined, 20],
     [40_000, { isEven: true }, 10],
     [900_000, undefined, 20],
-  ])('an outage of %d ms with the filter %j costs %d items, which the consumer counts', (ms, where, lost) =>
+  ])('an outage of %d ms with the filter %j costs %d items, which the consumer counts', { tags: ['slow'] }, (ms, where, lost) =>
     withProducer(lagging, async ({ world, sink, producer, sleep, read, send }) => {
       const consumer = await read(0, { where })
       await send(20)
@@ -97,7 +97,7 @@ describe.each(['disconnect', 'drop', 'wait'])('with lagging: %s', (lagging) => {
     }),
   )
 
-  it.each([0, 6])('close() counts %d items that went into a dead connection', (count) =>
+  it.each([0, 6])('close() counts %d items that went into a dead connection', { tags: ['slow'] }, (count) =>
     withProducer(lagging, async ({ world, sink, producer, warnings, read, send }) => {
       await read(0)
       if (count > 0) world.partition(sink)

@@ -159,7 +159,7 @@ describe('departures', () => {
       expect(await consumer.receive()).toBe(1)
     }))
 
-  it('a lonely node dials for ever: its bootstrap may come an hour later', () =>
+  it('a lonely node dials for ever: its bootstrap may come an hour later', { tags: ['slow'] }, () =>
     stage('for ever', async ({ world, pass }) => {
       const b = await world.node('acceptance')
       world.crash(b)
@@ -169,7 +169,8 @@ describe('departures', () => {
       await world.restart(b)
       await a.discovery.catalog.until(({ size }) => size === 1)
       expect(world.now - before).toBeLessThan(12_000)
-    }))
+    }),
+  )
 })
 
 describe('entries by hand', () => {

@@ -40,7 +40,7 @@ async function service(scene, options = {}, more = {}) {
   return { nodes, groups, node, client, replica: () => nodes.find((each) => each.groups.describe()[0].clients !== undefined) }
 }
 
-it('a client calls a group with settings of its own, and is not a member', () =>
+it('a client calls a group with settings of its own, and is not a member', { tags: ['slow'] }, () =>
   stage(1, async (scene) => {
     const { groups, client } = await service(scene, { consensus: 'fast', sync: { fetchBatchSize: 10 } }, { rulesVersion: 2 })
     const [one, many] = await Promise.all([client.execute('a'), client.executeMany(['b', 'c'])])
@@ -53,7 +53,8 @@ it('a client calls a group with settings of its own, and is not a member', () =>
     expect(client.rulesVersion).toBe(2)
     await client.close()
     expect(await codeOf(client.execute('d'))).toBe('ERR_CLOSED')
-  }))
+  }),
+)
 
 it('a bad command, reply or query fails only its call', () =>
   stage(2, async (scene) => {
@@ -81,7 +82,7 @@ it('a client is refused like a member while the log is full', () =>
     expect(await codeOf(client.execute('a'))).toBe('ERR_FULL')
   }))
 
-it('a check is final, although the former replica still holds the abandoned command', () =>
+it('a check is final, although the former replica still holds the abandoned command', { tags: ['slow'] }, () =>
   stage(4, async (scene) => {
     const { nodes, groups, node, client, replica } = await service(scene)
     await client.execute('first')
@@ -96,7 +97,8 @@ it('a check is final, although the former replica still holds the abandoned comm
     heals[0]()
     await scene.pass(20_000)
     expect((await client.query('all')).result).toEqual(['first'])
-  }))
+  }),
+)
 
 it('a client without a replica is not ready, and its metrics say so', () =>
   stage(5, async (scene) => {

@@ -168,7 +168,7 @@ describe('a malformed option is refused by its name, with what came and what is 
     await refuses({ name: ['', 7, null, undefined] }, (_, name) => createEndpoint(name as string, { listen: [] }))
   })
 
-  it('createNetwork, whatever the floor', async () => {
+  it('createNetwork, whatever the floor', { tags: ['slow'] }, async () => {
     const table: Table = {
       ...listening,
       zeroConfig: [null, 1, 'yes'],

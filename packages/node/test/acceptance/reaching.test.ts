@@ -148,7 +148,7 @@ describe('a node does not warn', () => {
     }),
   )
 
-  it('of one of two handlers, or after the consumer has closed', () =>
+  it('of one of two handlers, or after the consumer has closed', { tags: ['slow'] }, () =>
     inMarket(async ({ world, start, pass, warningsOf }) => {
       const [needy, far, near] = [await start(), await start(), await start()]
       world.partition(needy, far)
@@ -163,7 +163,8 @@ describe('a node does not warn', () => {
         await pass(1)
       }
       expect(warningsOf(needy)).toEqual([])
-    }))
+    }),
+  )
 })
 
 /** Starts a network that is too large for all nodes to be neighbours. Returns two nodes without a connection. */

@@ -170,7 +170,7 @@ describe('a first start beside a refused node', () => {
     { ticket: 'before', restarts: false, starts: false },
     { ticket: 'after', restarts: false, starts: false },
     { ticket: 'after', restarts: true, starts: false },
-  ])('waits only for a founder that has had a ticket: %j', ({ ticket, restarts, starts }) =>
+  ])('waits only for a founder that has had a ticket: %j', { tags: ['slow'] }, ({ ticket, restarts, starts }) =>
     stage(ticket, async (scene) => {
       const fresh = await scene.node({ logger: false })
       addTicket(fresh, OLD)

@@ -63,22 +63,26 @@ function use(network: Network, other: Network): () => Promise<unknown> {
 }
 
 describe.each([{ timeout: 5_000 }, { timeout: 1 }])('after close with a timeout of $timeout ms', ({ timeout }) => {
-  it.each(['just started', 'connected', 'cut off', 'disconnected'])('no timer is left on a node that was %s', async (state) => {
-    await using world = simWorld({ seed: 1 })
-    const other = await world.node('timers', { logger: false })
-    const simulated = await world.endpoint('timers', { logger: false })
-    const { endpoint, pending } = withTimerList(simulated)
-    const network = await networkOn(endpoint, { discovery: { bootstrap: other.local.addresses } })
-    const callAll = use(network, other)
-    use(other, network)
-    if (state !== 'just started') await world.run('15s')
-    if (state === 'cut off' || state === 'disconnected') world.partition(other)
-    void callAll()
-    if (state === 'disconnected') world.breakConnection(other, simulated)
-    await world.run(10)
-    await world.settle(network.close({ timeout }))
-    void callAll()
-    await world.run(50)
-    expect(pending()).toEqual([])
-  })
+  it.each(['just started', 'connected', 'cut off', 'disconnected'])(
+    'no timer is left on a node that was %s',
+    { tags: ['slow'] },
+    async (state) => {
+      await using world = simWorld({ seed: 1 })
+      const other = await world.node('timers', { logger: false })
+      const simulated = await world.endpoint('timers', { logger: false })
+      const { endpoint, pending } = withTimerList(simulated)
+      const network = await networkOn(endpoint, { discovery: { bootstrap: other.local.addresses } })
+      const callAll = use(network, other)
+      use(other, network)
+      if (state !== 'just started') await world.run('15s')
+      if (state === 'cut off' || state === 'disconnected') world.partition(other)
+      void callAll()
+      if (state === 'disconnected') world.breakConnection(other, simulated)
+      await world.run(10)
+      await world.settle(network.close({ timeout }))
+      void callAll()
+      await world.run(50)
+      expect(pending()).toEqual([])
+    },
+  )
 })

@@ -45,7 +45,7 @@ test('it says so where it would have to be known', async () => {
     )
 })
 
-test('an observer reads and writes a collection, never founds one, and leaves nothing of itself in it', async () => {
+test('an observer reads and writes a collection, never founds one, and leaves nothing of itself in it', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 'observer' })
   const Prices = defineMap<string, number>('prices', undefined, { consensus: 'fast' })
   const one = await world.node('net')

@@ -159,7 +159,7 @@ it('a member that fetches another lineage gets online although a leaver hands it
   expect(behind.length).toBe(62)
 })
 
-it('a member without a leader hands on at close what it has fetched from an earlier leaver', async () => {
+it('a member without a leader hands on at close what it has fetched from an earlier leaver', { tags: ['slow'] }, async () => {
   await using system = deployment()
   const { world, start, fill } = system
   const [leader, reader, carrier, staying] = [await start(), await start(), await start(), await start()]

@@ -5,7 +5,7 @@ import { simWorld } from '../../src/testing/index.ts'
 
 const Work = defineFunction<number, number>('work')
 
-it.each([1, 2, 3])('a rolling deployment under load loses no call, and runs none twice (seed %d)', async (seed) => {
+it.each([1, 2, 3])('a rolling deployment under load loses no call, and runs none twice (seed %d)', { tags: ['slow'] }, async (seed) => {
   await using world = simWorld({ seed })
   const client = await world.node('app')
   const started: number[] = []

@@ -91,7 +91,7 @@ it('/healthz fails for a store that has ended while it ran, but not for that of 
   expect([node, other].flatMap((each) => [liveness(each), sample(each, 'groups_failed')])).toEqual([503, '1', 200, '1'])
 })
 
-it('a worker continues after a full disk, at the start and during a job', async () => {
+it('a worker continues after a full disk, at the start and during a job', { tags: ['slow'] }, async () => {
   await using world = simWorld({ seed: 'worker' })
   const { node, fault, options } = await start(world)
   fault.of = () => 'ENOSPC'

@@ -66,7 +66,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])('both dial at the same moment: one bond stay
   expect(metric(high, 'mosaik.groups.bonds.active')).toBe(1)
 })
 
-test('a hundred groups share one stream and one heartbeat', async () => {
+test('a hundred groups share one stream and one heartbeat', { tags: ['slow'] }, async () => {
   await using world = new BondWorld('hundred')
   const [low, high] = await two(world)
   let streams = 0

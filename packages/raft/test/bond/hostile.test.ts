@@ -216,7 +216,7 @@ test('no more than four bonds of one peer are being made at a time', async () =>
   undisturbed(s)
 })
 
-test('a peer that sends requests and never reads is disconnected', async () => {
+test('a peer that sends requests and never reads is disconnected', { tags: ['slow'] }, async () => {
   await using s = await scene('never reads', 'higher')
   await s.raw.bond()
   const nothing = idOf('nothing')

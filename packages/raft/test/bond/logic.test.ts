@@ -157,7 +157,7 @@ describe('SendQueue', () => {
     expect(outbound.takeReady()).toEqual([])
   })
 
-  test('for any operations: order holds per group and kind, only refused frames are lost, and limits hold', () => {
+  test('for any operations: order holds per group and kind, only refused frames are lost, and limits hold', { tags: ['slow'] }, () => {
     const step = fc.record({
       n: fc.integer({ min: 1, max: 4 }),
       size: fc.integer({ min: 2, max: 60 }),

@@ -53,7 +53,7 @@ it.each([
   expect(cluster.members.flatMap(({ events }) => events).filter(({ type }) => type === 'diverged' || type === 'superseded')).toEqual([])
 })
 
-it('a restart with the option still set keeps later writes, and says nothing', async () => {
+it('a restart with the option still set keeps later writes, and says nothing', { tags: ['slow'] }, async () => {
   await using cluster = await simGroup({ ...NEW, storage: 'durable', replicas: 3, members: 3, restore })
   await cluster.run(cluster.members[0].group.execute('b'))
   const { warnings, endpoint } = logging()

@@ -58,7 +58,7 @@ function packing(source: SnapshotSource, calls: Uint8Array[]): SnapshotSource {
 }
 
 describe('a state in chunks', () => {
-  it('has the same chunks when its sources pack their items', () => {
+  it('has the same chunks when its sources pack their items', { tags: ['slow'] }, () => {
     const calls: Uint8Array[] = []
     const described = (chunker: Chunker): unknown[] => allOf(chunker).map(({ start, bytes }) => [start, hex(hashOf(bytes))])
     const same = (all: number[][], maxItems: number): void => {

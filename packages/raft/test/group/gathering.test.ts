@@ -137,7 +137,7 @@ it('a call that is answered between its abort and the next poll still rejects', 
   expect((await world.run(Promise.all(calls))).slice(-4)).toEqual(['done', 'done', 'not ours: enough', 'not ours: enough'])
 })
 
-it('an invalid signal fails its own call every time, also among very many signals', async () => {
+it('an invalid signal fails its own call every time, also among very many signals', { tags: ['slow'] }, async () => {
   await using world = new GroupWorld('no signal')
   const node = await world.node()
   await world.run(node.group.execute('first'))

@@ -45,7 +45,7 @@ describe('handles of one node and their preferences', () => {
     expect(b.journal.lines).toEqual(['one'])
   })
 
-  it('a member that rejoins keeps its raised preference', async () => {
+  it('a member that rejoins keeps its raised preference', { tags: ['slow'] }, async () => {
     await using world = new GroupWorld('back')
     const [a] = (await world.cluster(1)) as [Node]
     const b = await world.node({ preference: 'observer' })

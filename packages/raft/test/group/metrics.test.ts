@@ -73,7 +73,7 @@ describe('metrics of a group', () => {
     expect(sum).toBeLessThanOrEqual(0.08)
   })
 
-  it('count elections, failed calls, superseded commands and rejoins', async () => {
+  it('count elections, failed calls, superseded commands and rejoins', { tags: ['slow'] }, async () => {
     await using world = new GroupWorld('failures')
     const a = await world.run(world.settled(await world.voters(2)))
     const b = world.nodes.find((node) => node !== a) as Node

@@ -158,7 +158,7 @@ describe('a transfer', () => {
     expect(advanceReadiness({ ...NOT_READY, target: 100 }, state, { now: 0, unbonded: [] }).phase).toBe(phase)
   })
 
-  it('starts over from another member if its source cannot read its state', async () => {
+  it('starts over from another member if its source cannot read its state', { tags: ['slow'] }, async () => {
     await using rig = await start(SLOW)
     await rig.write(100).then(() => rig.saved())
     for (const member of rig.all) if (member !== rig.leader) member.file.unreadable = 50
@@ -221,7 +221,7 @@ describe('a transfer', () => {
     expect([late.failure.message, late.file.installs]).toEqual([expect.stringContaining('does not fit on the disk'), 0])
   })
 
-  it('requests a damaged part again', async ({ onTestFinished }) => {
+  it('requests a damaged part again', { tags: ['slow'] }, async ({ onTestFinished }) => {
     const { verify } = IncomingTransfer.prototype
     onTestFinished(() => void (IncomingTransfer.prototype.verify = verify))
     const intact = new Set([0, 1, 30])
@@ -243,23 +243,27 @@ describe('a transfer', () => {
 })
 
 describe('members compare their states', () => {
-  it('a difference outlasts a missed comparison and a restart, and the member keeps its file until it has another', async () => {
-    await using rig = await start()
-    const { cluster, follower, leader, all } = rig
-    const third = all.find((each) => each !== leader && each !== follower)
-    cluster.crash(third)
-    follower.file.twist = '!'
-    await rig.write(1).then(() => cluster.pass('3s'))
-    expect(rig.logged.join()).toContain(`the state of the member ${follower.id} differs`)
-    follower.file.twist = undefined
-    await rig.write(1).then(() => cluster.pass('3s'))
-    await cluster.restart(follower)
-    await cluster.restart(third)
-    await cluster.until(() => follower.events.some(({ type }) => type === 'diverged'), 'the comparison')
-    expect(follower.file.saved.lines).toEqual(['line 0!', 'line 1'])
-    await rig.saved()
-    expect(follower.file.installs).toBe(1)
-  })
+  it(
+    'a difference outlasts a missed comparison and a restart, and the member keeps its file until it has another',
+    { tags: ['slow'] },
+    async () => {
+      await using rig = await start()
+      const { cluster, follower, leader, all } = rig
+      const third = all.find((each) => each !== leader && each !== follower)
+      cluster.crash(third)
+      follower.file.twist = '!'
+      await rig.write(1).then(() => cluster.pass('3s'))
+      expect(rig.logged.join()).toContain(`the state of the member ${follower.id} differs`)
+      follower.file.twist = undefined
+      await rig.write(1).then(() => cluster.pass('3s'))
+      await cluster.restart(follower)
+      await cluster.restart(third)
+      await cluster.until(() => follower.events.some(({ type }) => type === 'diverged'), 'the comparison')
+      expect(follower.file.saved.lines).toEqual(['line 0!', 'line 1'])
+      await rig.saved()
+      expect(follower.file.installs).toBe(1)
+    },
+  )
 
   it('without a majority all stop, also after a restart, with every acknowledged command in their files', { tags: ['slow'] }, async () => {
     await using rig = await start()
@@ -330,7 +334,7 @@ it('a member whose store has the entries of its checkpoint, but not yet their te
   expect(follower.group.term).toBe(term)
 })
 
-it('a member whose checkpoint finds the disk full continues when there is room', async () => {
+it('a member whose checkpoint finds the disk full continues when there is room', { tags: ['slow'] }, async () => {
   await using rig = await start()
   const { cluster, follower } = rig
   await rig.write(5).then(() => rig.saved())
@@ -386,7 +390,7 @@ it('a streamed backup has the command that was acknowledged just before it', asy
   await cluster.until(() => follower.file.views === 0, 'the view to close')
 })
 
-it('a backup survives a power cut right after its call', async () => {
+it('a backup survives a power cut right after its call', { tags: ['slow'] }, async () => {
   const storage = ({ disk, endpoint }) =>
     fileLog('/log', { disk: { ...disk.mount({ clock: endpoint.clock }), realFiles: undefined, realDirectory: undefined } })
   await using rig = await start({ more: { openBackup() {} }, storage })
@@ -423,7 +427,7 @@ it('a member that is killed after it has started over does not continue from its
   expect([follower.file.saved.lines, follower.machine.query()]).toEqual([['line 0!'], []])
 })
 
-it('a member ends the links of its clients when it replaces its state', async () => {
+it('a member ends the links of its clients when it replaces its state', { tags: ['slow'] }, async () => {
   await using rig = await start()
   const { cluster, follower } = rig
   const outsider = await cluster.add({ key: groupKey('other') })

@@ -151,17 +151,21 @@ it('the only voter stops at damage that shows at its start, and does not give up
   expect(leader.file.saved.lines).toHaveLength(23)
 })
 
-it.each([1, 3])('a command that meets damage on all of %d members fails its call, also after a restart', async (members) => {
-  const { cluster, leader } = await start({ members })
-  for (const { file } of cluster.members) Object.assign(file, { damage: 'apply', isStale: true })
-  const failed = { code: 'ERR_HANDLER_FAILED', message: expect.stringContaining('REINDEX') }
-  await expect(cluster.run(leader.group.execute('here'))).rejects.toMatchObject(failed)
-  for (const member of cluster.members) await cluster.restart(member)
-  expect((await cluster.run(leader.group.execute('elsewhere'))).reply).toBe(4)
-  await cluster.until(() => cluster.members.every(({ groups }) => groups.unready().length === 0), 'readiness')
-})
+it.each([1, 3])(
+  'a command that meets damage on all of %d members fails its call, also after a restart',
+  { tags: ['slow'] },
+  async (members) => {
+    const { cluster, leader } = await start({ members })
+    for (const { file } of cluster.members) Object.assign(file, { damage: 'apply', isStale: true })
+    const failed = { code: 'ERR_HANDLER_FAILED', message: expect.stringContaining('REINDEX') }
+    await expect(cluster.run(leader.group.execute('here'))).rejects.toMatchObject(failed)
+    for (const member of cluster.members) await cluster.restart(member)
+    expect((await cluster.run(leader.group.execute('elsewhere'))).reply).toBe(4)
+    await cluster.until(() => cluster.members.every(({ groups }) => groups.unready().length === 0), 'readiness')
+  },
+)
 
-it('the only voter does not reject an acknowledged command that meets damage in a replay', async () => {
+it('the only voter does not reject an acknowledged command that meets damage in a replay', { tags: ['slow'] }, async () => {
   const { cluster, leader } = await start({ members: 1 })
   await cluster.run(leader.group.execute('acknowledged'))
   cluster.crash(leader)
@@ -186,7 +190,7 @@ it('two members that meet damage wait for the whole one, also while it is away a
   expect(followers.map(({ file }) => file.installs)).toEqual([1, 1])
 })
 
-it('a query that meets damage in a file that passes its check fails alone', async () => {
+it('a query that meets damage in a file that passes its check fails alone', { tags: ['slow'] }, async () => {
   const { cluster, leader, followers, logged } = await start()
   const [{ file, group, groups }] = followers
   Object.assign(file, { damage: 'query', isStale: true })
@@ -238,20 +242,24 @@ it('a member whose outdated state leaves no room for a transfer says which store
   expect(member.file.saved.lines).toHaveLength(6)
 })
 
-it('a leader that has lost its state appends no command, because it does not know that the command needs a time', async () => {
-  const { cluster, leader, followers, write } = await start({ more: { usesTime: true }, retention: { entries: 2 } })
-  await write(leader, 20)
-  const [damaged, whole] = followers
-  damaged.file.damage = 'recover'
-  damaged.file.check = () => new Promise(() => {})
-  await cluster.restart(damaged)
-  await cluster.until(() => damaged.group.leader !== undefined, 'the bond')
-  await cluster.pass('1s')
-  await cluster.run(leader.group.transferLeadership(damaged.id))
-  const began = damaged.endpoint.clock.now()
-  await cluster.run(whole.group.execute('late'))
-  expect(whole.file.contexts.at(-1).now).toBeGreaterThanOrEqual(Math.floor(began))
-})
+it(
+  'a leader that has lost its state appends no command, because it does not know that the command needs a time',
+  { tags: ['slow'] },
+  async () => {
+    const { cluster, leader, followers, write } = await start({ more: { usesTime: true }, retention: { entries: 2 } })
+    await write(leader, 20)
+    const [damaged, whole] = followers
+    damaged.file.damage = 'recover'
+    damaged.file.check = () => new Promise(() => {})
+    await cluster.restart(damaged)
+    await cluster.until(() => damaged.group.leader !== undefined, 'the bond')
+    await cluster.pass('1s')
+    await cluster.run(leader.group.transferLeadership(damaged.id))
+    const began = damaged.endpoint.clock.now()
+    await cluster.run(whole.group.execute('late'))
+    expect(whole.file.contexts.at(-1).now).toBeGreaterThanOrEqual(Math.floor(began))
+  },
+)
 
 it('members that are killed while they set their state aside still know that their lineage has ended', { tags: ['slow'] }, async () => {
   // Only with resubmit does a machine on disk leave a lineage that has commands of its own.

@@ -78,7 +78,7 @@ describe('the explanation of an unavailable group', () => {
     expect(missing(node)).toBe('nothing')
   })
 
-  it('says when there is no recovery: disabled, a missing durable voter, or an observer', async () => {
+  it('says when there is no recovery: disabled, a missing durable voter, or an observer', { tags: ['slow'] }, async () => {
     await using world = new GroupWorld('never')
     expect(missing(await cutOff(world, () => NEVER))).toContain('; no recovery, since recoveryTimeout is set to never (lineage ')
     await using mixed = new GroupWorld('durable')

@@ -49,7 +49,7 @@ test.each([
   for (const node of cluster.live) expect(textsOf(node)).toEqual(['x'])
 })
 
-test('seven nodes that bootstrap at different times over slow links soon share one lineage', () => {
+test('seven nodes that bootstrap at different times over slow links soon share one lineage', { tags: ['slow'] }, () => {
   for (let seed = 1; seed <= 40; seed++) {
     const prng = seededPrng(`founding ${seed}`)
     const cluster = new Cluster(`founding ${seed}`)
@@ -294,7 +294,7 @@ test('of two children of one parent both keep the inherited commands, once each,
   for (const node of cluster.live) expect(textsOf(node)).toEqual(['inherited', 'x1', 'x2', 'y'])
 })
 
-test('a parent that still has its quorum wins over its child, whatever the child wrote', () => {
+test('a parent that still has its quorum wins over its child, whatever the child wrote', { tags: ['slow'] }, () => {
   const cluster = start(['a', 'b', 'c', 'd', 'e'])
   cluster.tick(3_000)
   const parent = cluster.node('a').core.state.lineage?.id

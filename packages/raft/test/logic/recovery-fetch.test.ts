@@ -17,7 +17,7 @@ function controlsOf(cluster: Cluster) {
   return { until, stateOf, textsOf: (name: string): string[] => cluster.node(name).applied.map(({ text }) => text) }
 }
 
-test('a survivor whose log contradicts what others keep only as a snapshot takes the snapshot', () => {
+test('a survivor whose log contradicts what others keep only as a snapshot takes the snapshot', { tags: ['slow'] }, () => {
   const cluster = new Cluster('fetch')
   for (const name of ['a', 'b', 'c']) cluster.add(name, IN_MEMORY)
   cluster.add('o', { ...IN_MEMORY, preference: 'observer' })

@@ -50,7 +50,7 @@ test('a yield that an earlier leader wrote is committed by the next one, and not
   for (const node of cluster.live) expect(node.core.state.commit).toBeLessThanOrEqual(2)
 })
 
-test('an ended lineage waits in silence while the one that absorbs it is bound to a third', () => {
+test('an ended lineage waits in silence while the one that absorbs it is bound to a third', { tags: ['slow'] }, () => {
   const other = uniqueId('the other lineage')
   const cluster = clusterWith([founding, { kind: 'yield', to: other }], 2)
   cluster.tick(4_000)

@@ -2,7 +2,7 @@ import { seededPrng } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import { SequenceMap } from '../../src/logic/sequence-map.ts'
 
-test.for([1, 2, 3, 4])('a SequenceMap behaves like a sorted Map under random changes, seed %d', (seed) => {
+test.for([1, 2, 3, 4])('a SequenceMap behaves like a sorted Map under random changes, seed %d', { tags: ['slow'] }, (seed) => {
   const random = seededPrng(seed)
   const below = (limit: number) => Math.floor(random.float() * limit)
   const [map, model] = [new SequenceMap(), new Map()]

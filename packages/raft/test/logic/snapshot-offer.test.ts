@@ -86,7 +86,7 @@ test('a snapshot at a mark before the fork names the parent, so that its ancestr
   expect(taken?.snapshot.lineage).toEqual(lineage)
 })
 
-test('a follower whose snapshot is outdated once it is installed gets the next offer with a heartbeat', () => {
+test('a follower whose snapshot is outdated once it is installed gets the next offer with a heartbeat', { tags: ['slow'] }, () => {
   const cluster = new Cluster('outdated')
   cluster.found(['a', 'b', 'c'], { limits: { snapshotEntries: 4, tailEntries: 1 } })
   cluster.tick(5_000)

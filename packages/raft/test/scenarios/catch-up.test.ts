@@ -20,7 +20,7 @@ async function fill(world: GroupWorld, node: Node, entries: number): Promise<voi
 }
 
 describe('a late joiner', () => {
-  it('catches up by replay while the log is whole', async () => {
+  it('catches up by replay while the log is whole', { tags: ['slow'] }, async () => {
     await using world = new GroupWorld('replay')
     const nodes = await world.voters(2)
     await fill(world, nodes[0]!, 1_000)
@@ -99,7 +99,7 @@ describe('bounds', () => {
     expect(await traffic(50)).toBeLessThan(1.2 * one)
   })
 
-  it('one slow member blocks no other, and catches up', async () => {
+  it('one slow member blocks no other, and catches up', { tags: ['slow'] }, async () => {
     await using world = new GroupWorld('slow peer')
     const nodes = await world.voters(3)
     const leader = await world.run(world.settled(nodes))

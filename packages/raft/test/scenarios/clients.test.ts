@@ -31,6 +31,7 @@ describe('a program that writes once and ends, with default settings', () => {
 
   it.each(Object.keys(endings).flatMap((how) => [[how, 'memory'] as const, [how, 'durable'] as const]))(
     'and %s holds up no other write: server %s',
+    { tags: ['slow'] },
     async (how, storage) => {
       await using cluster = await start(`script ${how} ${storage}`)
       const server = await cluster.add({ storage })
@@ -71,20 +72,24 @@ describe('a program that writes once and ends, with default settings', () => {
   })
 })
 
-it('a server with a disk and its client: the server votes alone, and goes on whatever happens to the client', async () => {
-  await using cluster = await start('server and client')
-  const client = await cluster.add()
-  await cluster.pass('1s')
-  const server = await cluster.add({ storage: 'durable' })
-  expect(await cluster.settled()).toBe(server)
-  await cluster.pass('1m')
-  expect([votersOf(server), votersOf(client)]).toEqual([1, 1])
-  cluster.crash(client)
-  expect(await timeOf(cluster, server, 'one')).toBeLessThan(100)
-  await cluster.restart(server)
-  expect(await timeOf(cluster, server, 'two')).toBeLessThan(5_000)
-  expect(server.machine.lines).toEqual(['one', 'two'])
-})
+it(
+  'a server with a disk and its client: the server votes alone, and goes on whatever happens to the client',
+  { tags: ['slow'] },
+  async () => {
+    await using cluster = await start('server and client')
+    const client = await cluster.add()
+    await cluster.pass('1s')
+    const server = await cluster.add({ storage: 'durable' })
+    expect(await cluster.settled()).toBe(server)
+    await cluster.pass('1m')
+    expect([votersOf(server), votersOf(client)]).toEqual([1, 1])
+    cluster.crash(client)
+    expect(await timeOf(cluster, server, 'one')).toBeLessThan(100)
+    await cluster.restart(server)
+    expect(await timeOf(cluster, server, 'two')).toBeLessThan(5_000)
+    expect(server.machine.lines).toEqual(['one', 'two'])
+  },
+)
 
 it('beside three durable members no in-memory member votes, even one that joined first', { tags: ['slow'] }, async () => {
   await using cluster = await start('three disks', { preset: 'fast' })

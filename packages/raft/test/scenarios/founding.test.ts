@@ -56,7 +56,7 @@ it('nobody founds before minMembers have come together', async () => {
   expect(new Set(nodes.map(({ group }) => group.lineage)).size).toBe(1)
 })
 
-it('a reluctant member leads only if no other member would', async () => {
+it('a reluctant member leads only if no other member would', { tags: ['slow'] }, async () => {
   await using world = new GroupWorld('reluctant')
   const nodes = [await world.node({ preference: { reluctant: 5 } }), await world.node(), await world.node()] as const
   const leader = await world.run(world.settled(nodes))

@@ -121,7 +121,7 @@ it("an error in a user's watch callback does not disturb the group", async () =>
   expect(lines).toContainEqual(['%s threw: %o', 'a listener of a watch', new Error('a fault of the user')])
 })
 
-it('leadership is handed over from any member, to anyone who may vote', async () => {
+it('leadership is handed over from any member, to anyone who may vote', { tags: ['slow'] }, async () => {
   await using world = new GroupWorld('transfer')
   const nodes = await world.voters(3)
   const observer = await world.node({ preference: 'observer' })

@@ -33,7 +33,7 @@ describe.each(sized([2, 3, 4], [2, 3, 4, 5, 7]))('the leader of %i members is ki
   )
 })
 
-it('the leader changes between acknowledgement and commit: execute resolves for its own entry only', async () => {
+it('the leader changes between acknowledgement and commit: execute resolves for its own entry only', { tags: ['slow'] }, async () => {
   await using world = new GroupWorld('own entry')
   const nodes = await world.voters(5)
   const leader = await world.run(world.settled(nodes))

@@ -30,7 +30,7 @@ describe.each([3, 5])('of %i members the leader is killed, and its connections e
   )
 })
 
-it('a leader that is alive is not replaced when a follower loses its connection to it again and again', async () => {
+it('a leader that is alive is not replaced when a follower loses its connection to it again and again', { tags: ['slow'] }, async () => {
   await using world = new GroupWorld('alive')
   const leader = await world.run(world.settled(await world.voters(3)))
   const { term } = leader.group

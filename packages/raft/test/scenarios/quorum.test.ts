@@ -105,7 +105,7 @@ it('recovery waits for quorum members; a newcomer counts and an observer does no
   expect(a.group.lineage).not.toBe(lineage)
 })
 
-it('a rolling restart adds quorum to a running group, whose members warn once while their values differ', async () => {
+it('a rolling restart adds quorum to a running group, whose members warn once while their values differ', { tags: ['slow'] }, async () => {
   const warnings: string[] = []
   const logger = { debug() {}, info() {}, error() {}, warn: (...args: unknown[]) => void warnings.push(format(...args)) }
   const differences = (): string[] => warnings.splice(0).flatMap((text) => /has quorum \d+ and this node has \d+/.exec(text) ?? [])

@@ -29,7 +29,7 @@ describe('a single writer and two observers', () => {
     expect(await world.sameState(world.nodes, 1)).toEqual(['a', 'b', 'c'])
   })
 
-  it('observers replicate, execute and query, and never vote nor lead', async () => {
+  it('observers replicate, execute and query, and never vote nor lead', { tags: ['slow'] }, async () => {
     await using world = new GroupWorld('observers')
     const writer = await world.node()
     const readers = [await world.node({ preference: 'observer' }), await world.node({ preference: 'observer' })]

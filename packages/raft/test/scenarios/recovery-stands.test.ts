@@ -65,7 +65,7 @@ it('with resubmit, the parent continues and takes the commands', async () => {
   await rig.cluster.until(() => rig.old[0].machine.lines.includes('recovered'), 'the resubmission')
 })
 
-it('a recovery beats an automatic fork of its parent', async () => {
+it('a recovery beats an automatic fork of its parent', { tags: ['slow'] }, async () => {
   await using rig = await split({ storage: 'memory' })
   await rig.write(rig.lone, 'recovered', 1)
   const { lineage } = rig.old[1].group

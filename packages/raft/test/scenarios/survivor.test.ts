@@ -138,7 +138,7 @@ describe('a stray directory', () => {
     expect(await survivors()).toEqual(['stray'])
   })
 
-  it('that would lose joins a group without replicas, and its warning does not call that expected', async () => {
+  it('that would lose joins a group without replicas, and its warning does not call that expected', { tags: ['slow'] }, async () => {
     const { cluster, write, addThree, single, survivors, warnings } = await start({ replicas: undefined })
     const stray = await single('stray', 30)
     await write((await addThree())[0], 'serving', 60)
@@ -148,7 +148,7 @@ describe('a stray directory', () => {
   })
 })
 
-it('an empty lineage loses a merge, although only its log is pruned', async () => {
+it('an empty lineage loses a merge, although only its log is pruned', { tags: ['slow'] }, async () => {
   const { cluster, addThree, survivors } = await start({ retention: { entries: 1 } })
   const old = await cluster.add({ replicas: 1, retention: { entries: 1_000 } })
   await cluster.run(old.group.execute('old'))

@@ -7,7 +7,7 @@ import { ScriptRunner } from './runner.ts'
 const isRewriting = process.env['RAFT_REWRITE'] === '1'
 const scripts = readdirSync(import.meta.dirname).filter((name) => name.endsWith('.txt'))
 
-test.each(scripts)('%s', (name) => {
+test.each(scripts)('%s', { tags: ['slow'] }, (name) => {
   const path = join(import.meta.dirname, name)
   const expected = readFileSync(path, 'utf8')
   const actual = play(name, expected)

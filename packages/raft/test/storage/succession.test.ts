@@ -77,36 +77,40 @@ const faults: readonly (readonly [string, (call: number) => DiskFault])[] = [
   ['ENOSPC', (call) => ({ call, error: 'ENOSPC' })],
 ]
 
-it.each(faults)('%s at every call of the disk: the old lineage stays intact, either current or archived', async (name, fault) => {
-  const { disk: template, old } = await filled(name)
-  const seen = new Set<boolean>()
-  let isOver = false
-  for (let call = 1; !isOver; call++) {
-    const disk = template.copy(`${name} ${call}`)
-    const store = await open(disk)
-    disk.plan(fault(call))
-    const before = disk.calls
-    const result = await store.succeed?.(begins, next).catch((error: unknown) => error)
-    isOver = disk.calls - before < call
-    disk.plan(undefined)
-    if (result instanceof Error) expect(isTyped(result), `call ${call}: ${String(result)}`).toBe(true)
-    if (call % 2 === 0) disk.cutPower()
-    else disk.killAll()
+it.each(faults)(
+  '%s at every call of the disk: the old lineage stays intact, either current or archived',
+  { tags: ['slow'] },
+  async (name, fault) => {
+    const { disk: template, old } = await filled(name)
+    const seen = new Set<boolean>()
+    let isOver = false
+    for (let call = 1; !isOver; call++) {
+      const disk = template.copy(`${name} ${call}`)
+      const store = await open(disk)
+      disk.plan(fault(call))
+      const before = disk.calls
+      const result = await store.succeed?.(begins, next).catch((error: unknown) => error)
+      isOver = disk.calls - before < call
+      disk.plan(undefined)
+      if (result instanceof Error) expect(isTyped(result), `call ${call}: ${String(result)}`).toBe(true)
+      if (call % 2 === 0) disk.cutPower()
+      else disk.killAll()
 
-    const again = await open(disk)
-    const isNext = await assertEither(again, old)
-    if (!MosaikError.is(result)) expect(isNext, `call ${call}: it had resolved`).toBe(true)
-    seen.add(isNext)
-    const annexes = disk.paths().flatMap((path) => /^\/log\/(?:ended\/\d+-)?(.*)\.annex/.exec(path)?.[1] ?? [])
-    expect(annexes).toEqual(isNext ? ['next/snapshot-0000000004', 'snapshot-0000000005'] : ['snapshot-0000000004'])
-    // In both cases, the store accepts writes and can end its lineage.
-    await again.append([{ index: again.last.index + 1, term: 9, bytes: new Uint8Array(3) }])
-    await again.succeed?.({ at: { term: 9, index: 2000 }, chunks: [] }, { ...next, name: 'last' })
-    expect((await again.ended?.())?.map((ended) => ended.name)).toEqual(['a', 'b', 'c', ...(isNext ? ['next'] : []), 'last'])
-    await again.close()
-  }
-  expect(seen).toEqual(new Set([false, true]))
-})
+      const again = await open(disk)
+      const isNext = await assertEither(again, old)
+      if (!MosaikError.is(result)) expect(isNext, `call ${call}: it had resolved`).toBe(true)
+      seen.add(isNext)
+      const annexes = disk.paths().flatMap((path) => /^\/log\/(?:ended\/\d+-)?(.*)\.annex/.exec(path)?.[1] ?? [])
+      expect(annexes).toEqual(isNext ? ['next/snapshot-0000000004', 'snapshot-0000000005'] : ['snapshot-0000000004'])
+      // In both cases, the store accepts writes and can end its lineage.
+      await again.append([{ index: again.last.index + 1, term: 9, bytes: new Uint8Array(3) }])
+      await again.succeed?.({ at: { term: 9, index: 2000 }, chunks: [] }, { ...next, name: 'last' })
+      expect((await again.ended?.())?.map((ended) => ended.name)).toEqual(['a', 'b', 'c', ...(isNext ? ['next'] : []), 'last'])
+      await again.close()
+    }
+    expect(seen).toEqual(new Set([false, true]))
+  },
+)
 
 it('a succession whose sync has failed loses nothing if the power fails while the store is opened again', async () => {
   const { disk: template, old } = await filled('cached')
@@ -129,7 +133,7 @@ it('a succession whose sync has failed loses nothing if the power fails while th
   }
 })
 
-it('a crash while an interrupted succession is finished loses nothing either', async () => {
+it('a crash while an interrupted succession is finished loses nothing either', { tags: ['slow'] }, async () => {
   const { disk: template, old } = await filled('twice')
   for (let seed = 0; seed < 60; seed++) {
     const disk = template.copy(`twice ${seed}`)

@@ -38,7 +38,7 @@ describe('a simulated group', () => {
     })
   })
 
-  it("keeps a member's identity across a crash and restart, with a new machine", async () => {
+  it("keeps a member's identity across a crash and restart, with a new machine", { tags: ['slow'] }, async () => {
     await using cluster = await simGroup({ machine, seed: 4 })
     const leader = await cluster.leader()
     const { group, machine: journal, id } = leader

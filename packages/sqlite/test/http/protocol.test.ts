@@ -284,7 +284,7 @@ describe('limits', () => {
     ])
   })
 
-  it('stored texts beyond 64 MiB lose their stream', async () => {
+  it('stored texts beyond 64 MiB lose their stream', { tags: ['slow'] }, async () => {
     const { stream } = await start()
     const sql = ' '.repeat(13 * MIB)
     for (const id of [1, 2, 3, 4]) await stream.send({ type: 'store_sql', sql_id: id, sql })

@@ -33,7 +33,7 @@ const withHandlers = (work: (served: Served) => Promise<void>) =>
     expect(world.logged.join('\n')).not.toContain(token)
   })
 
-it('a transaction continues on any node, also with a result that exceeds one message', () =>
+it('a transaction continues on any node, also with a result that exceeds one message', { tags: ['slow'] }, () =>
   withHandlers(async ({ handlers, values }) => {
     for (const order of [handlers, handlers.toReversed()]) {
       const stream = streamOn(...order)
@@ -43,7 +43,8 @@ it('a transaction continues on any node, also with a result that exceeds one mes
       expect(await stream.send('COMMIT', AUTOCOMMIT)).toEqual(['ok', true])
     }
     expect(await values()).toHaveLength(4)
-  }))
+  }),
+)
 
 it('a migration that another node has undone runs again, whatever other callers have read', () =>
   withHandlers(async ({ handlers: [a, b] }) => {
@@ -102,7 +103,7 @@ it('a caller that disconnects leaves no transaction, whether that waits or runs 
     expect(await values()).toEqual([])
   }))
 
-it('an abandoned transaction is evicted, its stream expires, and one without state does not', () =>
+it('an abandoned transaction is evicted, its stream expires, and one without state does not', { tags: ['slow'] }, () =>
   withHandlers(async ({ handlers: [a, b], pods, wait, world, values }) => {
     const [idle, evicted, stored] = [streamOn(a, b), streamOn(a, b), streamOn(a, b)]
     await idle.send('SELECT 1')
@@ -116,7 +117,8 @@ it('an abandoned transaction is evicted, its stream expires, and one without sta
     expect(await stored.send({ type: 'execute', stmt: { sql_id: 1 } })).toEqual(['SQLITE_BUSY'])
     expect(await idle.send('SELECT 1')).toEqual([['1']])
     expect(await values()).toEqual([2])
-  }))
+  }),
+)
 
 it('a replica or a client that begins to stop rolls back at once, and begins no further transaction', () =>
   withHandlers(async ({ handlers, pods, wait, expectUnlocked }) => {
@@ -181,7 +183,7 @@ it('a node without the token and the key runs nothing through the function', () 
     expect(await values()).toEqual([])
   }))
 
-it('a node holds 1 024 streams with texts, and loses a further one', () =>
+it('a node holds 1 024 streams with texts, and loses a further one', { tags: ['slow'] }, () =>
   withHandlers(async ({ handlers: [a], logged }) => {
     const store = { type: 'store_sql', sql_id: 1, sql: 'SELECT 1' }
     const streams = Array.from({ length: 1_025 }, () => streamOn(a))
@@ -191,7 +193,8 @@ it('a node holds 1 024 streams with texts, and loses a further one', () =>
     const transaction = streamOn(a)
     expect([await transaction.send(store, 'BEGIN'), await transaction.send('COMMIT')]).toEqual([['ok', 'ok'], ['ok']])
     expect(logged.filter((line) => line.includes('an SQL stream is lost'))).toHaveLength(1)
-  }))
+  }),
+)
 
 it('a slow body gets 408 after 10 s, and its connection ends soon after', () =>
   withHandlers(async ({ handlers: [a], wait }) => {

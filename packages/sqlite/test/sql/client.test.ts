@@ -13,7 +13,7 @@ const onBoth = (work) =>
     }
   })
 
-it('gives exact values in the forms of libSQL', () =>
+it('gives exact values in the forms of libSQL', { tags: ['slow'] }, () =>
   onBoth(async (sql, network) => {
     const values = async (on, ...call) => Array.from((await on.execute(...call)).rows[0])
     const big = openSql(network, { key, intMode: 'bigint' })
@@ -38,7 +38,8 @@ it('gives exact values in the forms of libSQL', () =>
     expect(await sql.execute('INSERT INTO t VALUES (8), (9)')).toMatchObject({ rowsAffected: 2, lastInsertRowid: 3n })
     expect((await sql.execute('SELECT v, 1 FROM t')).columnTypes).toEqual(['INT', ''])
     await expect(sql.execute('SELECT 1 << 60')).rejects.toThrow('intMode')
-  }))
+  }),
+)
 
 it('stores a text with a NUL whole, and reads it whole unless it warns once that Node cannot', () =>
   withPods(async ({ start, logged }) => {

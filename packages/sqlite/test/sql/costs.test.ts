@@ -93,7 +93,7 @@ it.each([
     true,
     'INSERT INTO words VALUES (1); CREATE TABLE lone (id REFERENCES words_content); INSERT INTO lone VALUES (1)',
   ],
-])('checks the keys that a migration can reach: %s', (migration, code, checksAll, more = '') =>
+])('checks the keys that a migration can reach: %s', { tags: ['slow'] }, (migration, code, checksAll, more = '') =>
   onMember(async (sql) => {
     await sql.executeMultiple(`${KEYS}; ${more}`)
     const statements = callsOf(StatementRunner, 'execute')

@@ -93,7 +93,7 @@ it('loads a dump of sqlite3 with counters and statistics', async () => {
   expect(await column(sql, 'INSERT INTO t DEFAULT VALUES RETURNING id')).toEqual([42])
 })
 
-it('says how to import a dump that it cannot load', async () => {
+it('says how to import a dump that it cannot load', { tags: ['slow'] }, async () => {
   const sql = await database('')
   const virtual = `PRAGMA writable_schema=ON;
     INSERT INTO sqlite_schema(type,name,tbl_name,rootpage,sql)VALUES('table','f','f',0,'CREATE VIRTUAL TABLE f USING fts5(v)')`

@@ -39,7 +39,7 @@ it('counts all increments of Drizzle and Kysely, without retries', { tags: ['slo
   }),
 )
 
-it('names a write on the outer handle from within a transaction', () =>
+it('names a write on the outer handle from within a transaction', { tags: ['slow'] }, () =>
   withPods(async ({ start }) => {
     const [{ sql }] = await start(1)
     const db = drizzle(sql)
@@ -55,7 +55,8 @@ it('names a write on the outer handle from within a transaction', () =>
     const [unawaited] = await db.transaction(async () => [sql.execute(STEPS[2]), await db.select().from(counter)])
     await unawaited
     expect(await column(sql, 'SELECT n FROM counter')).toEqual([10])
-  }))
+  }),
+)
 
 it.each(
   Object.entries({

@@ -21,14 +21,15 @@ const whileHeld = (work, replicas = 1) =>
     await work({ ...cluster, pods, a: pods[0], x, tx, timed })
   })
 
-it('evicts an idle transaction only for a waiter, which may share its client', () =>
+it('evicts an idle transaction only for a waiter, which may share its client', { tags: ['slow'] }, () =>
   whileHeld(async ({ x, tx, wait, timed }) => {
     await wait(20_000)
     await tx.execute('SELECT 1')
     expect(await timed(x.sql.execute(INSERT))).toSatisfy((ms) => ms >= 6_000 && ms < 8_000)
     expect(await codeOf(tx.commit())).toBe('SQLITE_BUSY')
     expect(await column(x.sql, 'SELECT v FROM t')).toEqual([1])
-  }))
+  }),
+)
 
 it('commits a transaction without writes at once, also after its eviction, and frees its place', () =>
   whileHeld(async ({ a, x, tx, timed }) => {
@@ -49,14 +50,15 @@ it('commits a transaction without writes at once, also after its eviction, and f
     expect(await codeOf(late.commit())).toBe('SQLITE_BUSY')
   }))
 
-it('lets a working transaction continue, and ends a wait after 30 s', () =>
+it('lets a working transaction continue, and ends a wait after 30 s', { tags: ['slow'] }, () =>
   whileHeld(async ({ a, tx, wait, timed }) => {
     const waited = timed(expect(a.sql.transaction()).rejects.toThrow(/SQLITE_BUSY.*30000 ms/))
     for (let i = 0; i < 6; i++) await wait(5_500).then(() => tx.execute(INSERT))
     await tx.commit()
     expect(await waited).toBeCloseTo(30_000, -2)
     expect(await timed(a.sql.execute(INSERT))).toBeLessThan(100)
-  }))
+  }),
+)
 
 it('serves thousands of waiting writes and transactions in their order', { tags: ['slow'] }, () =>
   whileHeld(async ({ x, tx, wait, timed }) => {

@@ -54,7 +54,7 @@ it('empties a queue that dead clients have filled', { tags: ['slow'] }, () =>
   }),
 )
 
-it('gives up the places of calls that an outage has failed', () =>
+it('gives up the places of calls that an outage has failed', { tags: ['slow'] }, () =>
   withClients(2, async ({ a, clients, kill, restart, wait, timed }) => {
     const tx = await begin(clients[0])
     const calls = [...clients, ...clients].map((pod) => codeOf(order(pod)))
@@ -66,7 +66,8 @@ it('gives up the places of calls that an outage has failed', () =>
     await restart(a)
     await Promise.all(clients.map(({ sql }) => sql.execute('SELECT 1')))
     expect(await timed(order(a))).toBeLessThan(2_000)
-  }))
+  }),
+)
 
 it('stops once for a forgotten transaction, although its client keeps writing during the eviction', () =>
   withClients(1, async ({ a, clients: [x], wait, timed }) => {
