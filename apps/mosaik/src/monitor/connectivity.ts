@@ -1,8 +1,7 @@
-import { uniqueId } from '@mosaik/core'
 import { isSecretMismatch } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
-import type { Catalog, Network, PeerEntry } from '@mosaik/node'
-import type { AwaitedPeer, Finding } from './types.ts'
+import type { Network } from '@mosaik/node'
+import type { Finding } from './types.ts'
 
 const HELP: Readonly<Record<string, string>> = {
   ERR_DIFFERENT_NETWORK: 'compare --network-id with the name that the other program uses, letter by letter',
@@ -50,15 +49,4 @@ export function checkOwnPorts({ discovery, local }: Network): Finding {
   const transports = kinds.map((kind) => (kind === '/tcp/' ? 'TCP' : 'UDP (QUIC)')).join(' and ')
   const text = `the node of this command listens on ${transports}; it ${reach}`
   return { check: 'ports', verdict: 'ok', text }
-}
-
-/** Returns the running peers that a node's entry asks to dial it, because it needs them and cannot dial them. */
-export function awaitedBy({ askedToDial, consumed = new Set(), groups }: PeerEntry, catalog: Catalog): readonly AwaitedPeer[] {
-  if (askedToDial === undefined) return []
-  return [...catalog]
-    .filter(({ peerId, unreachableSince }) => unreachableSince === undefined && askedToDial.has(uniqueId(peerId)))
-    .map((peer) => ({
-      peerId: peer.peerId,
-      need: !consumed.isDisjointFrom(peer.streams) ? 'producer' : groups.isDisjointFrom(peer.groups) ? 'handler' : 'voter',
-    }))
 }

@@ -1,7 +1,7 @@
 import { createWatch, MosaikError, type PeerId, sleep, type WaitOptions, type Watch } from '@mosaik/core'
 import { deadline, TRANSIENT_TAG, VISITOR_TAG } from '@mosaik/core/internal'
 import type { Inspectable, InspectOptions, NodeReport } from '@mosaik/inspect'
-import { awaitedBy } from './connectivity.ts'
+import { awaitedBy } from './awaited-peers.ts'
 import type { ObservedNode } from './observed-node.ts'
 import { buildOverview } from './overview.ts'
 import { type NodeEventLog, timelineOf } from './timeline.ts'
