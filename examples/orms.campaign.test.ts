@@ -1,4 +1,4 @@
-/** Prisma, better-auth and Drizzle 1.0 on the installed package, at the versions that docs/moving.md names. */
+/** Prisma, better-auth and Drizzle 1.0 on the installed package, at the versions that docs/from-sqlite.md names. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
@@ -18,7 +18,7 @@ const PACKAGES = [
   `drizzle-orm@${VERSIONS.Drizzle}`,
   '@libsql/kysely-libsql@0.4.1',
 ]
-const PAGE = read('docs/moving.md')
+const PAGE = read('docs/from-sqlite.md')
 const projects = createProjects()
 const project = projects.create('orms')
 

@@ -24,7 +24,7 @@ const ADDED = ['packages/sqlite/test/sql/migrators.ts', 'packages/adapters/test/
 /** The tests that read the data in pages. */
 const DATA: Readonly<Record<string, string>> = {
   'apps/orderbook/README.md': 'apps/orderbook/test/readme.test.ts',
-  'docs/migrating.md': 'apps/mosaik/test/redis.process.test.ts',
+  'docs/from-redis.md': 'apps/mosaik/test/redis.process.test.ts',
   'docs/reference/testing.md': 'tools/test/toolchains.ts',
 }
 

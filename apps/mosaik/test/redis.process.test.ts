@@ -23,7 +23,7 @@ it.runIf(canRun('a dump of Redis', missingRedis))(
     await using redis = await startRedis()
     const cli = (words: string[], input = '') => execFileSync('redis-cli', ['-s', redis.path, '-e', ...words], { env: REDIS_ENV, input })
     const script = `${redis.path}.lua`
-    writeFileSync(script, blocks.find(({ page, language }) => page === 'docs/migrating.md' && language === 'lua')!.code)
+    writeFileSync(script, blocks.find(({ page, language }) => page === 'docs/from-redis.md' && language === 'lua')!.code)
     cli([], KEYS)
     const session = { value: '{"user":"Zoë"}\n', expiresAt: expect.closeTo(Number(cli(['pexpiretime', 'sess:ann'])), -3.5) }
     const { entries, warnings } = await read(cli(['--eval', script]))

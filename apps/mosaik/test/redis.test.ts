@@ -194,7 +194,7 @@ it.each<[string, Buffer, RegExp]>([
   ['dump.rdb', RDB, /is an RDB snapshot .*; load it into a Redis server/],
   ['dump.gz', gzipSync(RDB), /is an RDB snapshot .*; unpack it, load/],
   ['dump.rdb.xz', Buffer.from('\xfd7zXZ\0', 'latin1'), /is an RDB snapshot .*; unpack it, load/],
-  ['appendonly.aof', Buffer.concat([Buffer.from('#TS:1769860800\r\n'), RESP]), /is an append-only file .*migrating.md/],
+  ['appendonly.aof', Buffer.concat([Buffer.from('#TS:1769860800\r\n'), RESP]), /is an append-only file .*from-redis.md/],
   ['dump.resp.gz', gzipSync(RESP), /is an append-only file .*; unpack it, load/],
   ['appendonly.aof.manifest', Buffer.from('file appendonly.aof.1.base.rdb seq 1 type b\n'), /is the manifest /],
   ['dump.txt', Buffer.from("SET     k 'a, b'\nDEL     l\nRPUSH   l a b\n"), /is a list of commands /],

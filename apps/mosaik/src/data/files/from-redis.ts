@@ -1,6 +1,6 @@
 /**
  * Reads the JSON that tools dump from Redis. There are three layouts:
- * - One record per key, with `key`, `type` and `value`: the script of docs/migrating.md, Ruby's redis-dump,
+ * - One record per key, with `key`, `type` and `value`: the script of docs/from-redis.md, Ruby's redis-dump,
  *   RIOT, and HDT3213/rdb.
  * - One object that maps each key to such a record: npm's redis-dump, and redis-dump-load.
  * - One object per database that maps each key to its bare value: redis-rdb-tools.

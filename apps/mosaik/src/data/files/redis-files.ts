@@ -7,7 +7,7 @@ const START_BYTES = 1_024
 const COMMAND =
   '(?:SELECT \\d+\\r?$|(?:DEL|SET|SETEX|HSET|HMSET|RPUSH|SADD|ZADD|RESTORE|P?EXPIRE(?:AT)?) +(?:[^\\s,;|]+\\r?$|[^\\s,;|]+ .*))'
 
-export const HOW_TO_DUMP = 'dump Redis with the script in "Your data" of docs/migrating.md'
+export const HOW_TO_DUMP = 'dump Redis with the script in "Your data" of docs/from-redis.md'
 
 const KINDS: readonly (readonly [start: RegExp, kind: string])[] = [
   [/^(?:REDIS\d{4}|VALKEY\d{3})/, 'an RDB snapshot of Redis'],
