@@ -1,4 +1,4 @@
-/** The limits of the QUIC transport. docs/reference/limits.md lists them. */
+/** The limits of the QUIC transport. docs/reference/limits.md and docs/protocol/control.md list them. */
 export interface QuicLimits {
   /**
    * Idle timeout of a connection, ms.
