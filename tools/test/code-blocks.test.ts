@@ -19,7 +19,12 @@ const LANGUAGES: Readonly<Record<string, string>> = {
   text: 'a picture or a layout: nothing that could be executed. The bytes in docs/protocol are compared by a test of PROTOCOL_PAGES',
 }
 
-const ADDED = ['packages/sqlite/test/sql/migrators.ts', 'packages/adapters/test/types.test-d.ts', 'examples/express/stores.ts']
+const ADDED = [
+  'packages/sqlite/test/sql/migrators.ts',
+  'packages/adapters/test/types.test-d.ts',
+  'examples/express/stores.ts',
+  'examples/tutorials/sqlite/shop.ts',
+]
 
 /** The tests that read the data in pages. */
 const DATA: Readonly<Record<string, string>> = {

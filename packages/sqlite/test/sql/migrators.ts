@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 import { globSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Client } from '@libsql/client'
-import { createNetwork, defineLocks, type GroupKey, type Network } from '@mosaik/node'
+import { createNetwork, defineLocks, groupKey, type Network } from '@mosaik/node'
 import { getTableName, is, Table } from 'drizzle-orm'
 import { drizzle } from 'drizzle-orm/libsql'
 import type { Kysely } from 'kysely'
@@ -52,12 +52,11 @@ export async function resetTables(client: SqlClient, schema: Record<string, unkn
   await client.migrate(tables.map((table) => `DELETE FROM "${getTableName(table)}"`))
 }
 
-export async function openForApplication(key: GroupKey): Promise<unknown> {
+export async function openForApplication(): Promise<unknown> {
   const network = await createNetwork('shop', { env: true, closeOnSignal: true })
-  const client = openSql(network, { key })
-  const db = drizzle({ client })
+  const client = openSql(network, { key: groupKey('shop key') })
   await network.ready()
-  return db
+  return drizzle({ client })
 }
 
 export async function openForNext(open: () => Promise<SqlClient>): Promise<SqlClient> {
