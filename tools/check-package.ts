@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { deadLinks } from './test/links.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-pack-'))
 const tarball = join(directory, 'package.tgz')
@@ -18,6 +19,11 @@ try {
   const manifest = run('tar', '-xzOf', tarball, 'package/package.json')
   const leftover = /"(?:workspace|catalog|link|file):[^"]*"/.exec(manifest)
   if (leftover !== null) throw new Error(`package.json in the tarball still contains ${leftover[0]}`)
+  if ((JSON.parse(manifest) as { name: string }).name === 'mosaik') {
+    run('tar', '-xzf', tarball, '-C', directory)
+    const dead = deadLinks(join(directory, 'package'))
+    if (dead.length > 0) throw new Error(`these links of the manual are dead in the tarball:\n${dead.join('\n')}`)
+  }
   run('publint', '--strict', tarball) // it also finds an entry point whose files are missing
   run('attw', tarball, '--profile', 'esm-only', '--no-emoji', '--no-color')
 } catch (error) {

@@ -3,7 +3,6 @@ import {
   appendFileSync,
   chmodSync,
   cpSync,
-  existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -19,6 +18,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { sized, TIME_FACTOR } from './time.ts'
 import { createProjects } from '../projects.ts'
 import type { Project } from '../projects.ts'
+import { deadLinks } from './links.ts'
 import { blocks } from './markdown.ts'
 import { startRegistry } from './registry.ts'
 import { describeToolchains } from './toolchains.ts'
@@ -157,10 +157,13 @@ it.each([0o700, 0o777])('an executable caches its compiled code only where no ot
   expect(readdirSync(join(home, 'mosaik'))).toHaveLength(mode === 0o700 ? 1 : 0)
 })
 
-it('the links and pictures of the installed README lead to installed files', () => {
-  const installed = join(fromArchive.path, 'node_modules/mosaik')
-  const targets = readFileSync(join(installed, 'README.md'), 'utf8').match(/(?<=\]\()[^)#]+/g)
-  expect(targets.filter((target) => !existsSync(join(installed, target)))).toEqual([])
+it.each([
+  ['git', fromGit],
+  ['an archive', fromArchive],
+])('the links and pictures of the manual that is installed from %s lead to installed files and headings', (_, project) => {
+  const installed = join(project.path, 'node_modules/mosaik')
+  expect(readdirSync(join(installed, 'docs'))).toEqual(readdirSync(join(root, 'docs')))
+  expect(deadLinks(installed)).toEqual([])
 })
 
 it('the executables load their programs', async () => {

@@ -1,57 +1,44 @@
-import { existsSync, statSync } from 'node:fs'
+import { existsSync, globSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'
+import { deadLinks, linksOf, proseOf } from './links.ts'
 import { pages } from './markdown.ts'
-import { read, root } from './workspace.ts'
+import { manifest, root } from './workspace.ts'
 
-interface Link {
-  readonly page: string
-  readonly target: string
-}
-
-const links: readonly Link[] = pages
-  .flatMap((page) => Array.from(withoutCode(read(page)).matchAll(/\]\(([^)\s]+)\)/g), ([, target = '']) => ({ page, target })))
-  .filter(({ target }) => !/^[a-z]+:/.test(target))
+const links = pages.flatMap((page) => linksOf(root, page))
 
 it('pages link only to files and headings that exist', { tags: ['slow'] }, () => {
   expect(links.length).toBeGreaterThan(100)
-  expect(links.filter(isDead).map(({ page, target }) => `${page}: ${target}`)).toEqual([])
+  expect(deadLinks(root, pages)).toEqual([])
 })
 
 it('every page of docs can be reached from the README', () => {
   const reached = new Set(['README.md'])
-  for (const page of reached) for (const link of links) if (link.page === page) reached.add(fileOf(link))
+  for (const page of reached) for (const link of links) if (link.page === page) reached.add(link.file)
   expect(pages.filter((page) => page.startsWith('docs/') && !reached.has(page))).toEqual([])
 })
 
-function isDead(link: Link): boolean {
-  const file = fileOf(link)
-  const [, anchor] = link.target.split('#')
-  if (!existsSync(join(root, file))) return true
-  return anchor !== undefined && !anchorsOf(file).has(anchor)
-}
+// `install.process.test.ts` checks the real package. This test predicts the result without a build.
+it('the pages of the package mosaik link only to files that it has', () => {
+  const patterns = ['README.md', 'LICENSE', 'package.json', ...manifest('.').files]
+  const included = patterns.filter((pattern) => !pattern.startsWith('!'))
+  const excluded = patterns.filter((pattern) => pattern.startsWith('!')).map((pattern) => pattern.slice(1))
+  const [inside, outside] = [included, excluded].map((each) => globSync(each, { cwd: root }))
+  const isBelow = (paths, file) => paths.some((path) => `${file}/`.startsWith(`${path}/`))
+  const isPacked = (file) => isBelow(inside, file) && !isBelow(outside, file)
+  expect(
+    links.filter(({ page, file }) => isPacked(page) && !isPacked(file)).map(({ page, target }) => `${page}: ${target}`),
+    'add a linked page to "files" in package.json, and name a source file by its path in backticks instead of a link',
+  ).toEqual([])
+})
 
-/** Returns the file that a link points to. For a folder, that is its README if it has one. */
-function fileOf({ page, target }: Link): string {
-  const [path = ''] = target.split('#')
-  const at = path === '' ? page : join(dirname(page), path)
-  const isFolder = existsSync(join(root, at)) && statSync(join(root, at)).isDirectory()
-  return isFolder && existsSync(join(root, at, 'README.md')) ? join(at, 'README.md') : at
-}
-
-/** Returns the anchors that GitHub gives the headings of a page. */
-function anchorsOf(page: string): ReadonlySet<string> {
-  const headings = Array.from(withoutCode(read(page)).matchAll(/^#+ (.*)$/gm), ([, text = '']) => text)
-  return new Set(
-    headings.map((text) =>
-      text
-        .toLowerCase()
-        .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')
-        .replaceAll(' ', '-'),
-    ),
-  )
-}
-
-function withoutCode(text: string): string {
-  return text.replaceAll(/^```[^]*?^```$/gm, '')
-}
+it('the sources that pages name by their paths exist', () => {
+  const missing = pages.flatMap((page) => {
+    // A path starts at the repository's root. Outside the manual, it can also start at the `src` beside the page.
+    const starts = `apps|bench|examples|packages|tools${page.startsWith('docs/') ? '' : '|src'}`
+    return Array.from(proseOf(root, page).matchAll(new RegExp(`\`((?:${starts})/[\\w./-]+)\``, 'g')), ([, path]) => path)
+      .filter((path) => !existsSync(join(root, path.startsWith('src/') ? dirname(page) : '', path)))
+      .map((path) => `${page}: ${path}`)
+  })
+  expect(missing).toEqual([])
+})
