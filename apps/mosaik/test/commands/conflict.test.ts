@@ -3,10 +3,12 @@ import { DatabaseSync } from 'node:sqlite'
 import { sleep } from '@mosaik/core'
 import { fileLog, groupKey } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { ASK_PROTOCOL } from '../../../../packages/raft/src/wire/steering.ts'
 import { openSql } from '../../../../packages/sqlite/src/index.ts'
 import { temporary } from '../../../../packages/sqlite/test/support.ts'
-import { createScene } from './scene.ts'
+import { typed } from '../typed.ts'
+import { createScene, NETWORK } from './scene.ts'
 
 /** Plays a story in which `ann` and `bob` serve, and `eve` waits with a restored database that has more commands. */
 async function inConflict(story) {
@@ -93,11 +95,15 @@ it('mosaik doctor and mosaik group show the sides of a conflict, and no remedy f
 )
 
 it('mosaik backup and mosaik sql use the side that serves, without waiting for the other', { tags: ['slow'] }, () =>
-  inConflict(async ({ mosaik, world }) => {
+  inConflict(async ({ mosaik, node, nodes }) => {
     const file = join(temporary(), 'sql.db')
-    const began = world.clock.monotonic()
-    await mosaik(['backup', file, '--only', 'sql', '--group-secret', 'sesame'])
-    expect(world.clock.monotonic() - began).toBeLessThan(5_000)
+    const me = await node('operator')
+    // Simulated time runs on while the real file is written, so the duration cannot show a wait for `eve`.
+    using open = vi.spyOn(me.discovery.endpoint, 'open')
+    await typed(['backup', file, '--only', 'sql', '--group-secret', 'sesame'], { me, network: NETWORK })
+    const asked = open.mock.calls.filter(([, protocol]) => protocol === ASK_PROTOCOL).map(([peer]) => peer)
+    expect(asked).toHaveLength(1)
+    expect(asked).not.toContain(nodes[2].discovery.endpoint.id)
     expect(await mosaik(['sql', 'SELECT v FROM t', '--group-secret', 'sesame'])).toEqual([{ v: 'ann' }])
     using backup = new DatabaseSync(file, { readOnly: true })
     expect(backup.prepare('SELECT v FROM t').all()).toEqual([{ v: 'ann' }])
