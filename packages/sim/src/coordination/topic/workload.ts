@@ -88,6 +88,7 @@ class TopicWorkload implements KindWorkload<TopicWriter<number>> {
           this.#log.saw(member, position, value)
         }
         if (member.isRunning) run.violate('reads-have-no-gaps', `the read on ${member.name} has ended before its collection`)
+        return
       } catch (error) {
         if (!MosaikError.is(error, 'ERR_SUPERSEDED')) throw error
         run.count('reads superseded')
