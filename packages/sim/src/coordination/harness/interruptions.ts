@@ -6,6 +6,8 @@ export const CHECK_MS = 100
 const LATE_MS = 1_000
 /** Time without a leader after which a new leader may measure that time by the wall clocks, in ms. */
 const ABSENCE_MS = 3_000
+/** Time for which a leader counts on its reading of another member's wall clock, in ms. */
+const READING_MS = 5_000
 /** The default timeout of a write, in ms. The write of a killed process may never settle. */
 const WRITE_MS = 15_000
 
@@ -43,6 +45,8 @@ export class Interruptions {
   readonly #all: Interruption[] = [{ from: 0, to: Infinity, isLeaderless: true, hasForked: false, hasLostMemory: false }]
   /** The periods in which renewals have waited in the log behind a write of megabytes. */
   readonly #largeWrites: (Pick<Interruption, 'from' | 'to' | 'hasForked'> & { readonly writer: string })[] = []
+  /** The periods in which a step has made a wall clock wrong. */
+  readonly #steps: { readonly byMs: number; readonly from: number; readonly to: number }[] = []
   #faultsEndAt = 0
   /** The period in which all processes were stopped, after a steady one. */
   #downtime = { from: 0, to: 0 }
@@ -175,6 +179,11 @@ export class Interruptions {
     this.#machines.push({ ...clock, place, replacedAt: Infinity })
   }
 
+  /** Records that a wall clock is wrong by `byMs` for the next `ms`. */
+  clockStepped(byMs: number, ms: number): void {
+    this.#steps.push({ byMs, from: this.#run.now, to: this.#run.now + ms })
+  }
+
   /** Returns by how much the errors of the wall clocks that have been in use since `from` differ, from then until `to`. */
   #spread(from: number, to: number): number {
     const inUse = this.#machines.filter(({ replacedAt }) => replacedAt >= from - LATE_MS)
@@ -197,7 +206,9 @@ export class Interruptions {
     const { from, to } = this.#downtime
     // A write that the stop has kept from being acknowledged may count from the restart.
     if (time >= from - this.slackMs || this.hasForkedSince(time)) return 0
-    return Math.max(0, to - from - this.#spread(from, to) - 2 * LATE_MS)
+    // The last tick may have the time of a clock that was ahead when the leader last read it.
+    const ahead = this.#steps.filter((step) => step.to > from - READING_MS - LATE_MS && step.from < from).map(({ byMs }) => byMs)
+    return Math.max(0, to - from - this.#spread(from, to) - Math.max(0, ...ahead) - 2 * LATE_MS)
   }
 
   get #last(): Interruption {

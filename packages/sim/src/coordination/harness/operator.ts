@@ -253,6 +253,7 @@ export class CoordinationOperator {
     const newest = (): CoordinationMember => members[place] as CoordinationMember
     const byMs = this.#draw.pick(CLOCK_STEPS_MS)
     this.#faults.stepClock(member, byMs, ms, newest)
+    run.interruptions.clockStepped(byMs, ms)
     await run.pass(ms)
   }
 
