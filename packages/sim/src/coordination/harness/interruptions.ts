@@ -6,8 +6,8 @@ export const CHECK_MS = 100
 const LATE_MS = 1_000
 /** Time without a leader after which a new leader may measure that time by the wall clocks, in ms. */
 const ABSENCE_MS = 3_000
-/** Time for which a leader counts on its reading of another member's wall clock, in ms. */
-const READING_MS = 5_000
+/** Time between a leader's requests for the other members' wall clocks, in ms. */
+const ASK_CLOCK_MS = 5_000
 /** The default timeout of a write, in ms. The write of a killed process may never settle. */
 const WRITE_MS = 15_000
 
@@ -207,7 +207,7 @@ export class Interruptions {
     // A write that the stop has kept from being acknowledged may count from the restart.
     if (time >= from - this.slackMs || this.hasForkedSince(time)) return 0
     // The last tick may have the time of a clock that was ahead when the leader last read it.
-    const ahead = this.#steps.filter((step) => step.to > from - READING_MS - LATE_MS && step.from < from).map(({ byMs }) => byMs)
+    const ahead = this.#steps.filter((step) => step.to > from - ASK_CLOCK_MS - LATE_MS && step.from < from).map(({ byMs }) => byMs)
     return Math.max(0, to - from - this.#spread(from, to) - Math.max(0, ...ahead) - 2 * LATE_MS)
   }
 
