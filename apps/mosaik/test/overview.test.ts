@@ -168,6 +168,13 @@ describe('groups', () => {
     expect(advice).toEqual([expect.stringContaining('Wait for c to get a vote')])
   })
 
+  it('that have stopped get all their advice from doctor, with the volumes before a recovery', () => {
+    const members = [member('a'), member('b', { isReachable: false }), member('c', { isReachable: false })]
+    const report = group('book', { role: 'follower', leader: undefined, members, missing: 'no leader' })
+    const { help } = diagnose(look(observedNode('a', { groups: [report] })), NOW).find(({ check }) => check === 'groups')!
+    expect(help).toMatch(/^Writes wait: no leader\. Start .* again.* volumes are mounted.* recover.* move its data directory away/)
+  })
+
   it('without a report get advice, and are not said to tolerate a failure', () => {
     const overview = look(observedNode('a', { groups: [group('book')] }, { report: undefined }))
     expect(groupAdvice(overview.groups[0]!, NOW)).toEqual([expect.stringContaining('createInspector')])

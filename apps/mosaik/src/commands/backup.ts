@@ -6,11 +6,12 @@ import { connectToNetwork } from '../connect.ts'
 import { type Backup, encodeBackup, readBackup, type SavedCollection, type SavedGroup, savedSize } from '../data/backup/file.ts'
 import { adviceOn, titlesOf } from '../data/backup/left-out.ts'
 import { restoreCollections } from '../data/backup/restore.ts'
-import { saveCollections } from '../data/backup/save.ts'
+import { saveCollections, type SaveOptions } from '../data/backup/save.ts'
 import { type CollectionFilter, collectionTitle, matches, select } from '../data/backup/selection.ts'
 import { inputName, readFailure } from '../data/files/input.ts'
 import { writeOutput } from '../data/files/output.ts'
 import { invalidOption } from '../errors.ts'
+import { CONFLICT_STEPS } from '../monitor/advice.ts'
 import { createScreen, progressLine } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
 import { formatBytes, formatCount, plural } from '../terminal/units.ts'
@@ -27,6 +28,8 @@ type RestoreFlags = Flags & {
   readonly database?: string
   readonly standalone?: boolean
 }
+
+const CHECK_SIDES = `Another side may have the current data, so keep your earlier backups, and follow ${CONFLICT_STEPS}`
 
 /**
  * Creates a flag that is repeated to give several values. A comma-separated list would not work, because names and
@@ -78,6 +81,7 @@ async function save(run: Run<BackupFlags>): Promise<void> {
   using client = await connectToNetwork(run, 'acting')
   using progress = createProgress(run)
   const streamed = fileWriter(options.file, signal)
+  const conflicts: string[] = []
   const saved = await saveCollections(client, {
     ...options,
     save: streamed.save,
@@ -86,6 +90,7 @@ async function save(run: Run<BackupFlags>): Promise<void> {
     stale: options.stale === true,
     signal,
     onProgress: progress.show,
+    onConflict: (text) => conflicts.push(text),
     onLeftOut: (leftOut) => logger.warn('the backup leaves out %s%s', titlesOf(leftOut), adviceOn(leftOut)),
     onCopied: (each, staleFrom) => {
       if (streamed.where === undefined) progress.finish(each, formatBytes(each.items.length))
@@ -107,44 +112,42 @@ async function save(run: Run<BackupFlags>): Promise<void> {
       `no backup was written: ${reasons === '' ? 'no collection was found; SQLite or a group with your own state machine needs --group-secret' : `nothing could be saved:${reasons}`}`,
     )
   const [only] = groups
-  if (streamed.where !== undefined && only !== undefined) {
-    output.value({ ...factsOf(only), entries: 1, bytes: only.entries })
-    return createScreen(output, options).note(`${collectionTitle(only)}: ${formatBytes(only.entries)} saved to ${streamed.where}`)
-  }
-  const where = await write(saved, options.file, signal)
-  for (const each of all) output.value(factsOf(each))
-  const summary = `${countOf(all)} saved to ${where}`
-  if (missing.length === 0) return createScreen(output, options).note(summary)
+  const isStreamed = streamed.where !== undefined && only !== undefined
+  const flaw = conflicts.length > 0 ? 'conflict' : missing.length > 0 ? 'incomplete' : undefined
+  const where = streamed.where ?? (await writeTo(encodeBackup(saved), await targetOf(options.file, flaw), signal))
+  for (const each of all) output.value({ ...factsOf(each), ...(isStreamed && { entries: 1, bytes: only.entries }) })
+  const summary = `${isStreamed ? `${collectionTitle(only)}: ${formatBytes(only.entries)}` : countOf(all)} saved to ${where}`
+  if (flaw === undefined) return createScreen(output, options).note(summary)
+  const doubt = [...conflicts, CHECK_SIDES].join('\n')
+  if (missing.length === 0) throw new MosaikError('ERR_UNHEALTHY', `${summary}, but ${doubt}`)
   throw new MosaikError(
     'ERR_INCOMPLETE',
-    `the backup is incomplete: ${summary}, ${formatCount(missing.length)} could not be saved (--exclude NAME skips one):${reasons}`,
+    `the backup is incomplete: ${summary}, ${formatCount(missing.length)} could not be saved (--exclude NAME skips one):${reasons}${flaw === 'conflict' ? `\nAlso, ${doubt}` : ''}`,
   )
 }
 
 /** Writes the file of a state on disk as it arrives. `where` is its location, once it is complete. */
-function fileWriter(
-  file: string,
-  signal: AbortSignal,
-): { where?: string; readonly save: (bytes: AsyncIterable<Uint8Array>) => Promise<void> } {
+function fileWriter(file: string, signal: AbortSignal): { where?: string; readonly save: NonNullable<SaveOptions['save']> } {
   let hasBegun = false
   const writer: ReturnType<typeof fileWriter> = {
-    async save(bytes) {
+    async save(bytes, isInConflict) {
       // A pipe cannot take back the part that another member has sent.
       if (hasBegun) throw new MosaikError('ERR_INTERRUPTED', 'the copy has broken off; repeat the backup')
       hasBegun = true
-      writer.where = await writeTo(bytes, file === '-' ? undefined : file, signal)
+      writer.where = await writeTo(bytes, await targetOf(file, isInConflict ? 'conflict' : undefined), signal)
     },
   }
   return writer
 }
 
 /**
- * Writes the backup file and returns its location. An incomplete backup (one that lacks some collections) never
- * overwrites an existing file. It goes to `<file>.incomplete` instead.
+ * Returns the file to write, or undefined for the standard output. A backup that lacks some collections, or has only one
+ * side of a conflict, never overwrites the given file. It goes to `<file>.<flaw>` instead.
  */
-async function write(saved: Backup, given: string, signal: AbortSignal): Promise<string> {
-  const isKept = given !== '-' && saved.missing.length > 0 && (await stat(given).catch(() => undefined))?.isFile() === true
-  return writeTo(encodeBackup(saved), given === '-' ? undefined : isKept ? `${given}.incomplete` : given, signal)
+async function targetOf(given: string, flaw: 'conflict' | 'incomplete' | undefined): Promise<string | undefined> {
+  if (given === '-') return undefined
+  const isKept = flaw !== undefined && given !== '/dev/stdout' && (await stat(given).catch(() => undefined))?.isFile() === true
+  return isKept ? `${given}.${flaw}` : given
 }
 
 async function writeTo(bytes: AsyncIterable<Uint8Array>, file: string | undefined, signal: AbortSignal): Promise<string> {

@@ -43,7 +43,7 @@ export const sql: ProgramCommand<SqlFlags> = {
     if (output.isJson && options.format === 'csv') throw invalidOption('--json cannot be used with --format csv; leave out one of them')
     const statements = parseScript(await scriptOf(run))
     using client = await connectToNetwork(run, 'acting')
-    await using database = await openRunningSql(client, options.groupSecret, signal)
+    await using database = await openRunningSql(client, options.groupSecret, run)
     const results = await abortable(execute(run, database, statements), signal).catch((cause: unknown) => {
       throw explainFailure(run, statements, cause)
     })

@@ -8,13 +8,14 @@ const FAR_BEHIND = 10_000
 const MIN_SAFE_VOTERS = 3
 const ORIGINS = { founded: 'founded', recovered: 'recovered by recover()', restored: 'restored from a backup' } as const
 
-export const ENDING_A_CONFLICT: string =
-  'Choose the side to keep. Stop all members of the other, move their data directories away, and start them with MOSAIK_EXISTING=true. Do not delete those directories: "End a conflict" in docs/troubleshooting.md saves their writes.'
+export const CONFLICT_STEPS = '"End a conflict" in docs/lost-disks.md'
+export const ENDING_A_CONFLICT: string = `First check that every replica has its volume mounted. Then compare the data of the sides, because one that waits may be the current one. Stop all members of the side that you give up, move their data directories away, and start them with MOSAIK_EXISTING=true. Do not delete those directories: ${CONFLICT_STEPS} has the steps, and saves their writes.`
 
 /** Describes one side of a conflict. It names every member, because the operator must stop them all. */
-export function describeSide({ lineage, members, commands, origin, hasLeader }: SideState): string {
+export function describeSide({ lineage, members, commands, origin, foundedAgo, hasLeader }: SideState): string {
   const state = hasLeader ? 'serves' : 'waits'
-  return `lineage ${lineage.slice(0, 10)} ${state} on ${namesOf(members)}: ${plural(commands, 'command')}, ${ORIGINS[origin]}`
+  const age = foundedAgo === undefined ? '' : ` ${formatDuration(foundedAgo)} ago`
+  return `lineage ${lineage.slice(0, 10)} ${state} on ${namesOf(members)}: ${plural(commands, 'command')}, ${ORIGINS[origin]}${age}`
 }
 
 /**
@@ -45,7 +46,7 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
   if (health === 'stopped' && gone.length > 0) {
     const secret = group.kind === 'group' ? ' --group-secret TEXT' : ''
     advice.push(
-      `If their disks are lost for good, start replacements with empty data directories, and then run: mosaik group NAME recover${secret}. Writes that only those disks had are then lost.`,
+      `Check that their volumes are mounted. If their disks are lost for good, start replacements with empty data directories, and then run: mosaik group NAME recover${secret}. Writes that only those disks had are then lost. If such a disk turns up later, move its data directory away. docs/lost-disks.md has the steps.`,
     )
   }
   if (health === 'at-risk' && learners.length === 0) {

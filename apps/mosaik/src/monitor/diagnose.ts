@@ -296,13 +296,13 @@ function groups(all: readonly GroupState[], now: number): readonly Finding[] {
         text: `${name ?? id.slice(0, 10)} is in conflict: ${describeSide(side)}`,
         ...(i === conflict.length - 1 && { help: ENDING_A_CONFLICT }),
       }))
-    const [help] = groupAdvice(group, now)
+    const help = groupAdvice(group, now).join(' ')
     const state = health === 'stopped' ? 'has stopped' : health === 'at-risk' ? 'cannot afford to lose a voter' : 'has two lineages'
     return {
       check: 'groups',
       verdict: health === 'stopped' ? 'problem' : 'warning',
       text: `${name ?? id.slice(0, 10)} ${state}: ${voters.up} of ${voters.total} voters up`,
-      ...(help !== undefined && { help }),
+      ...(help !== '' && { help }),
     }
   })
 }

@@ -102,11 +102,17 @@ function sidesAmong(statements: readonly MemberStatement[], nameOf: NameOf): rea
   )
   return Array.from(views, ([lineage, those]): SideState => {
     const members = new Set(those.flatMap((view) => view.members))
+    const origin = those.find((view) => view.origin !== 'founded')?.origin ?? 'founded'
+    // Only the founder's process remembers the event. A member that has left a group of restored volumes reports none.
+    const founding = statements
+      .flatMap(({ by }) => by.report?.history ?? [])
+      .findLast((event) => event.type === 'founded' && event.lineage === lineage)
     return {
       lineage,
       members: Array.from(members, (peerId) => ({ peerId, name: nameOf(peerId) })).toSorted((a, b) => a.name.localeCompare(b.name)),
       commands: Math.max(...those.map(({ commands }) => commands)),
-      origin: those.find(({ origin }) => origin !== 'founded')?.origin ?? 'founded',
+      origin,
+      ...(origin === 'founded' && founding !== undefined && { foundedAgo: Math.round(founding.age) }),
       hasLeader: those.some(({ hasLeader }) => hasLeader),
     }
   }).toSorted((a, b) => Number(b.hasLeader) - Number(a.hasLeader) || b.commands - a.commands)

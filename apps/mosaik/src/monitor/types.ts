@@ -186,6 +186,8 @@ export interface GroupState {
 
 /** One side of a conflict, from the reports of all members. */
 export interface SideState extends Omit<ConflictSideReport, 'members'> {
+  /** Time since the side started empty, in ms. Missing unless the process that founded it still runs. */
+  readonly foundedAgo?: number
   readonly members: readonly { readonly peerId: PeerId; readonly name: string }[]
 }
 

@@ -7,7 +7,7 @@ export interface LoggedWarning {
   readonly level: 'warning' | 'error'
   /** The component that logged it, as in `mosaik:discovery`. */
   readonly component: string | undefined
-  /** First line of the latest occurrence, at most 500 characters. */
+  /** First line of the latest occurrence, at most 2000 characters. */
   readonly text: string
   /** Number of occurrences in the last hour (the window is accurate to five minutes). */
   readonly count: number
@@ -20,7 +20,7 @@ const HOUR_MS = 3_600_000
 const PERIOD_MS = HOUR_MS / 12
 /** Maximum number of distinct warnings that are remembered. The least recently logged one is evicted first. */
 const MAX_KINDS = 100
-const MAX_TEXT = 500
+const MAX_TEXT = 2_000
 
 interface Kind {
   readonly level: LoggedWarning['level']

@@ -25,6 +25,8 @@ export const MAX_REPORT_DETAILS = 64
 /** Maximum number of unopened stores that a report lists. */
 export const MAX_REPORT_STORES = 32
 export const MAX_REPORT_TEXT = 500
+/** Maximum length of a warning, or of the reason why a group waits. Such a text ends with its advice. */
+export const MAX_REPORT_MESSAGE = 2_000
 export const MAX_REPORT_NAME = 64
 
 /** Truncates a report's lists to `share` (0 to 1) of their limits. The result's `omitted` counts the removed items. */

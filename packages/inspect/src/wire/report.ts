@@ -9,6 +9,7 @@ import {
   MAX_REPORT_PEERS,
   MAX_REPORT_SIDES,
   MAX_REPORT_STORES,
+  MAX_REPORT_MESSAGE,
   MAX_REPORT_TEXT,
   withinLimits,
 } from '../logic/limits.ts'
@@ -203,7 +204,7 @@ function readGroup(group: ReportFields): GroupReport | undefined {
     omittedMembers: group.amount('omittedMembers'),
     voters: { total: voters.amount('total'), up: voters.amount('up'), needed: voters.amount('needed') },
     mayLose: group.number('mayLose') ?? 0,
-    missing: group.text('missing', MAX_REPORT_TEXT),
+    missing: group.text('missing', MAX_REPORT_MESSAGE),
     ...(group.has('policy') && { policy: group.text('policy', MAX_REPORT_NAME) }),
     ...(group.has('snapshotError') && { snapshotError: group.text('snapshotError', MAX_REPORT_TEXT) }),
     ...(group.has('stateBytes') && { stateBytes: group.amount('stateBytes') }),
@@ -263,7 +264,7 @@ function readClient(client: ReportFields): ClientReport | undefined {
       group,
       replica: client.peer('replica'),
       ...(client.has('policy') && { policy: client.text('policy', MAX_REPORT_NAME) }),
-      missing: client.text('missing', MAX_REPORT_TEXT),
+      missing: client.text('missing', MAX_REPORT_MESSAGE),
       collections: client.list('collections', MAX_ITEMS.collections, readCollection),
     }
   )
@@ -364,7 +365,7 @@ function readUndialable(peer: ReportFields): NonNullable<NodeReport['undialable'
 }
 
 function readWarning(warning: ReportFields): WarningReport | undefined {
-  const text = warning.text('text', MAX_REPORT_TEXT)
+  const text = warning.text('text', MAX_REPORT_MESSAGE)
   if (text === undefined) return undefined
   return {
     level: warning.oneOf('level', ['warning', 'error']) ?? 'warning',

@@ -1,10 +1,12 @@
 import { splitSnapshot } from '@mosaik/collections/internal'
 import { MosaikError, groupKey, type PeerId } from '@mosaik/node'
-import { readGroupState, type ReadStateOptions } from '@mosaik/raft'
+import { readGroupState } from '@mosaik/raft'
 import type { NetworkClient } from '../../connect.ts'
+import { describeSide } from '../../monitor/advice.ts'
 import { isCutShort } from '../../monitor/collections.ts'
 import type { CollectionState, GroupState, Overview } from '../../monitor/index.ts'
-import { quoted } from '../../terminal/text.ts'
+import type { SideState } from '../../monitor/types.ts'
+import { quoted, sanitize } from '../../terminal/text.ts'
 import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, openedIn, stateIn, firstOf } from '../collections/copy.ts'
 import { calledIn, isCalled } from '../collections/find.ts'
 import { isWrongKey, retryEarlyTicket, withTicketAdvice } from '../collections/tickets.ts'
@@ -22,7 +24,9 @@ export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProg
    */
   readonly onCopied: (saved: SavedCollection | SavedGroup, staleFrom: string | undefined) => void
   /** Writes the file of a group whose state is on disk. Such a group must be all that is selected. */
-  readonly save?: ReadStateOptions['save']
+  readonly save?: ((bytes: AsyncIterable<Uint8Array>, isInConflict: boolean) => Promise<void>) | undefined
+  /** Called after a group in conflict has been copied, with a text that names the side of the copy, and the others. */
+  readonly onConflict?: (text: string) => void
   /** Called with the groups that are not saved, because no key was given. */
   readonly onLeftOut?: (leftOut: LeftOut) => void
 }
@@ -132,15 +136,24 @@ async function saveGroups(
       const save = isOnDisk(state) ? options.save : undefined
       if (isOnDisk(state) && save === undefined)
         throw new Error('its state is on disk, and needs a file of its own; save it alone with --only')
-      const { saved, staleFrom } = await copyGroup(client, state, { secrets, stale, signal, onProgress, save })
+      const { saved, source } = await copyGroup(client, state, { secrets, stale, signal, onProgress, save })
       all.push(saved)
-      options.onCopied(saved, staleFrom)
+      options.onCopied(saved, saved.isStale ? source.name : undefined)
+      if (state.conflict !== undefined) options.onConflict?.(`the ${title} is in conflict, and ${describeSource(state.conflict, source)}`)
     } catch (error) {
       signal.throwIfAborted()
       missing.push({ title, reason: (error as Error).message })
     }
   }
   return all
+}
+
+function describeSource(sides: readonly SideState[], source: GroupCopy['source']): string {
+  const lines = sides.map((side) => {
+    const isSaved = side.members.some(({ peerId }) => peerId === source.peerId)
+    return `\n  ${isSaved ? 'saved' : 'not saved'}: ${sanitize(describeSide(side))}`
+  })
+  return `the backup has only the side of ${sanitize(source.name)}:${lines.join('')}`
 }
 
 /** A name that matches nothing may be that of `locks`, or of a collection in one of the `unreadable` databases. */
@@ -262,8 +275,8 @@ type GroupCopyOptions = CopyOptions & Pick<SaveOptions, 'save'>
 
 interface GroupCopy {
   readonly saved: SavedGroup
-  /** Name of the member that supplied the copy, if no majority has confirmed it. */
-  readonly staleFrom: string | undefined
+  /** The member that supplied the copy. */
+  readonly source: { readonly peerId: PeerId; readonly name: string }
 }
 
 /** Copies a group that has a program's own state machine. Each of `secrets` is tried as the text of its key. */
@@ -285,7 +298,8 @@ async function copyWith(
   secret: string,
   options: GroupCopyOptions,
 ): Promise<GroupCopy> {
-  const { stale, signal, save, onProgress = () => {} } = options
+  const { stale, signal, save: write, onProgress = () => {} } = options
+  const save = write && ((bytes: AsyncIterable<Uint8Array>): Promise<void> => write(bytes, state.conflict !== undefined))
   const { id: group, name } = state
   // In a conflict, the longest log need not be that of the side which serves.
   const isWaiting = (peer: PeerId): number =>
@@ -306,7 +320,7 @@ async function copyWith(
         throw new MosaikError('ERR_NOT_SERVED', 'its members run a release before 0.8, which does not send the rulesVersion; upgrade them')
       if (index === 0) throw new MosaikError('ERR_OFFLINE', 'the group has no majority, and no member that can be reached has a copy')
       const saved = { name, kind: 'group', group, machine, version: { lineage, index }, isStale, entries, items } as const
-      return { saved, staleFrom: isStale ? node.name : undefined }
+      return { saved, source: node }
     })
   try {
     if (state.health !== 'stopped' && state.rivals.length <= 1) return await read(false)

@@ -1,21 +1,32 @@
-import { groupKey, MosaikError } from '@mosaik/node'
+import { groupKey, type Logger, MosaikError } from '@mosaik/node'
 import type { SqlClient } from '@mosaik/sqlite'
 import { type NetworkClient, refreshMembers } from '../../connect.ts'
 import { invalidOption } from '../../errors.ts'
-import { quoted } from '../../terminal/text.ts'
+import { CONFLICT_STEPS, describeSide } from '../../monitor/advice.ts'
+import { quoted, sanitize } from '../../terminal/text.ts'
 
 const GIVE_KEY = 'give --group-secret the text that its members pass to groupKey()'
 const READ_BACKUP =
   'A group with its own sqliteMachine takes no SQL from outside: run "mosaik backup copy.db --only NAME --group-secret …", and read that file with sqlite3'
 
 /** Becomes a client of the running database of `openSql` that has this key. Its integers are bigints. */
-export async function openRunningSql(client: NetworkClient, secret: string | undefined, signal: AbortSignal): Promise<SqlClient> {
+export async function openRunningSql(
+  client: NetworkClient,
+  secret: string | undefined,
+  { signal, logger }: { readonly signal: AbortSignal; readonly logger: Logger },
+): Promise<SqlClient> {
   if (secret === undefined) throw invalidOption(`the database needs its key; ${GIVE_KEY}. ${READ_BACKUP}`)
   const { openSql } = await import('@mosaik/sqlite') // the other commands also run where `node:sqlite` does not
   const groups = (await refreshMembers(client, signal)).groups.filter(({ kind }) => kind === 'group')
-  for (const { id, name = 'sql', health } of groups) {
+  for (const { id, name = 'sql', health, conflict } of groups) {
     const requireTicket = client.setup?.module.options?.(name)?.requireTicket ?? []
     const database = openSql(client.network, { key: groupKey(secret), name, requireTicket, copy: false, intMode: 'bigint' })
+    if (database.group.id === id && conflict !== undefined)
+      logger.warn(
+        'the database is in conflict, and this command uses only a side that serves: %s. Another side may have the current data; follow %s',
+        sanitize(conflict.map(describeSide).join('; ')),
+        CONFLICT_STEPS,
+      )
     if (database.group.id === id && health !== 'stopped') return database
     await database.group.close()
     if (database.group.id === id)

@@ -25,7 +25,7 @@ export interface Conflict {
 }
 
 const CHOICE =
-  'To choose, stop all members of one side, move their data directories away, and start them with existing (MOSAIK_EXISTING). Do not delete those directories: "End a conflict" in docs/troubleshooting.md saves their commands'
+  'First check that every member has its volume mounted. A side that waits may have the current data. To choose, stop all members of one side, move their data directories away, and start them with existing (MOSAIK_EXISTING). Do not delete those directories: "End a conflict" in docs/lost-disks.md saves their commands'
 
 /** Returns the lineages that stay apart from this member's, if there are any. */
 export function conflictOf(s: Readonly<State>): Conflict | undefined {
