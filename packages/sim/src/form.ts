@@ -21,6 +21,7 @@ export function usesClients(seed: string): boolean {
 
 /** Whether a seed of `groups` has nodes that join with `copy: false`. The first 50 of every 150 seeds do, unless they only resize. */
 export function usesGroupClients(seed: string): boolean {
+  if (hasRestores(seed)) return false
   if (isCombined(seed)) return true
   return Number(seed) >= FIRST_CLIENT_SEED && (Number(seed) - FIRST_CLIENT_SEED) % 150 < 50 && !hasResizes(seed)
 }
@@ -56,6 +57,14 @@ const FIRST_COMBINED_SEED = 9_001
 /** Whether a seed of `groups` is such a combination. Every second seed on disk is, in place of the scenario of its range. */
 export function isCombined(seed: string): boolean {
   return Number(seed) >= FIRST_COMBINED_SEED && Number(seed) % 2 === 1 && usesDiskMachine(seed)
+}
+
+/** The first seed of `groups` in which volumes return from earlier copies. Tests and mutations have recorded lower ones. */
+export const FIRST_RESTORE_SEED = 10_001
+
+/** Whether a seed of `groups` restores volumes. 100 consecutive seeds of every 500 do, in place of the scenario of their range. */
+export function hasRestores(seed: string): boolean {
+  return Number(seed) >= FIRST_RESTORE_SEED && (Number(seed) - FIRST_RESTORE_SEED) % 500 < 100
 }
 
 /** The first seed of `groups` whose machine has `usesTime`. Half of the first 50 are on disk. */

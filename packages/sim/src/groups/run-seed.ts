@@ -11,6 +11,7 @@ import { disturbElections } from './world/elections.ts'
 import { GroupsSim, type RegisterInvariant } from './world/groups-sim.ts'
 import { GroupOperator } from './world/operator.ts'
 import { Resizes } from './world/resizes.ts'
+import { Restores } from './world/restores.ts'
 import { makeStaleLeader } from './world/stale-leader.ts'
 
 export interface GroupsRunOptions extends RunOptions {
@@ -26,16 +27,16 @@ export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}
   const days = sim.plan.onDisk?.badDays
   const badDays = days && new BadDays(sim, days)
   sim.badDays = badDays
-  const resizes = sim.plan.onDisk?.resizes === true ? new Resizes(sim) : undefined
+  const steps = stepsOf(sim)
   const disturb = (): Promise<void> =>
-    resizes?.play() ?? (sim.plan.onDisk?.forcesRecovery === true ? forceRecovery(sim) : disturbElections(sim))
+    steps?.play() ?? (sim.plan.onDisk?.forcesRecovery === true ? forceRecovery(sim) : disturbElections(sim))
   const finish = async (): Promise<void> => {
-    await resizes?.finish()
+    await steps?.finish()
     await badDays?.migrations?.finish()
   }
   return playSeed(sim, {
     world: 'groups',
-    ask: (client, run, of) => (resizes?.isQuiet === true ? Promise.resolve() : callRegisters(sim, client, run, of)),
+    ask: (client, run, of) => (steps?.isQuiet === true ? Promise.resolve() : callRegisters(sim, client, run, of)),
     burstCalls: registerBurstCalls(sim),
     writeFresh: (client, run, timeout) => {
       const id = sim.moment()
@@ -46,7 +47,7 @@ export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}
     disturb: async () => {
       await Promise.all([disturb(), badDays?.play()])
     },
-    ...((badDays ?? resizes) && { aftermath: { begin: finish, goal: badDays ?? oneLineage } }),
+    ...((badDays ?? steps) && { aftermath: { begin: finish, goal: badDays ?? (steps instanceof Restores ? steps : oneLineage) } }),
     ...(sim.plan.onDisk && { operator: new GroupOperator(sim), viewGoal: viewsClosed }),
     goals: [],
     ...(usesGroupClients(seed) && { clientGoal: clientsServed }),
@@ -55,4 +56,10 @@ export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}
       'answers to clients': sim.calls.filter(({ run, state }) => run.isClient && state === 'done').length,
     }),
   })
+}
+
+/** Returns the person who starts and stops machines during the faults, if the plan has one. */
+function stepsOf(sim: GroupsSim): Resizes | Restores | undefined {
+  if (sim.plan.onDisk?.restores === true) return new Restores(sim)
+  return sim.plan.onDisk?.resizes === true ? new Resizes(sim) : undefined
 }

@@ -2,6 +2,7 @@ import { format } from 'node:util'
 import type { Clock } from '@mosaik/core'
 import { defineCell, defineMap, defineOnce, definePriorityQueue, defineSet, defineVec, fileLog, secretKey } from '@mosaik/node'
 import type { Logger, Network } from '@mosaik/node'
+import { reportsContradiction } from '../contradictions.ts'
 import { openerOf, usesDatabase } from '../form.ts'
 import type { DataCopy } from './oracle/oracle.ts'
 import type { Ending, OperationsKind } from './plan.ts'
@@ -122,7 +123,9 @@ export class OperationsCluster {
     const warnings: string[] = []
     const logger = printingLogger(name, run.detail)
     const warn: Logger['warn'] = (...args) => {
-      warnings.push(format(...args))
+      const warning = format(...args)
+      warnings.push(warning)
+      if (reportsContradiction(warning)) run.violate('nobody-fails', `${name} warned: ${warning}`)
       logger.warn(...args)
     }
     const network = await world.node('operations', {

@@ -14,7 +14,7 @@ export const RULES = {
   'calls-fail-alone': FAILS_ALONE,
   'changes-tell-all': "a replica's changes() lead to the state that it shows (Collection.changes)",
   'replicas-converge': 'without faults, all replicas come online, take writes and have the same state (docs/consistency.md)',
-  'nobody-fails': 'no member emits diverged or failed (docs/consistency.md)',
+  'nobody-fails': 'no member emits diverged or failed, or finds its committed entries contradicted (docs/consistency.md)',
   'no-needless-lineage': 'deployments do not fork, and a lineage begins only when a majority is lost (docs/reference/partitions.md)',
   'writes-continue':
     'writes pause for at most 1 s in a graceful operation, and 3 s after a kill that leaves a majority (docs/consistency.md)',

@@ -1,6 +1,7 @@
 import { format } from 'node:util'
 import type { Logger } from '@mosaik/core'
 import { type Collection, fileLog, memoryLog, MosaikError, networkOn } from '@mosaik/node'
+import { reportsContradiction } from '../../contradictions.ts'
 import { CopyOracle } from '../../copies.ts'
 import { type Opener, openerOf } from '../../form.ts'
 import { RelatedCalls } from '../../related-calls.ts'
@@ -268,6 +269,8 @@ export class CoordinationCluster {
   #logger(label: string): Logger {
     const run = this.#run
     const show = (...args: unknown[]): void => run.detail?.(`${label}: ${format(...args)}`)
-    return { debug: show, info: show, warn: show, error: (...args: unknown[]) => run.surprise(`${label} logged: ${format(...args)}`) }
+    const error = (...args: unknown[]): void => run.surprise(`${label} logged: ${format(...args)}`)
+    const warn = (...args: unknown[]): void => (reportsContradiction(format(...args)) ? error : show)(...args)
+    return { debug: show, info: show, warn, error }
   }
 }

@@ -18,15 +18,22 @@ import { ownTerm } from './own-term.ts'
 import { pruning } from './pruning.ts'
 import { reads } from './reads.ts'
 import { recovery } from './recovery.ts'
+import { restoredVolumes } from './restored-volumes.ts'
+import { rewrites, untilRewritten } from './rewrites.ts'
 import { rulesFollowTheLog } from './rules.ts'
 import { sameState } from './same-state.ts'
 import { snapshots } from './snapshots.ts'
 import { surprises } from './surprises.ts'
 import { yielding } from './yielding.ts'
 
-/** The safety invariants, which must hold at every moment. The liveness goals are in `liveness.ts`. */
-export const GROUP_INVARIANTS: readonly RegisterInvariant[] = [
-  oneLeader, logMatching, leaderCompleteness, committedStays, onAQuorum, ownTerm, forwardOnly, durableFirst, configurations,
+/** The invariants that also hold after restored volumes have rewritten a lineage. */
+const ALWAYS = new Set<RegisterInvariant>([ownTerm, forwardOnly, durableFirst, pruning, bounded, surprises, rewrites, restoredVolumes])
+
+const ALL: readonly RegisterInvariant[] = [
+  rewrites, oneLeader, logMatching, leaderCompleteness, committedStays, onAQuorum, ownTerm, forwardOnly, durableFirst, configurations,
   sameState, snapshots, pruning, exactlyOnce, ownIndex, callOrder, currentReads, reads, linearizable,
-  keptCommands, nothingLost, recovery, yielding, bounded, surprises, agreedTime, rulesFollowTheLog,
+  restoredVolumes, keptCommands, nothingLost, recovery, yielding, bounded, surprises, agreedTime, rulesFollowTheLog,
 ] // prettier-ignore
+
+/** The safety invariants, which must hold at every moment. The liveness goals are in `liveness.ts`. */
+export const GROUP_INVARIANTS: readonly RegisterInvariant[] = ALL.map((each) => (ALWAYS.has(each) ? each : untilRewritten(each)))

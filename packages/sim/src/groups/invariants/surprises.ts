@@ -1,4 +1,5 @@
 import { isInjected, type MemberInvariant, type MemberRun } from '../world/members-sim.ts'
+import type { SeenEntry } from '../world/oracle.ts'
 
 /**
  * Checks that a member fails only if its state machine is broken or its disk is corrupt. It must never diverge from the
@@ -21,9 +22,16 @@ export const surprises: MemberInvariant = {
         // With `replicas`, members that are too few to recover give up their lineage for another. `nothingLost` looks for their commands.
         const mayAbandon = run.isOnDisk && sim.runsOf(run.plan.index).some(({ lineage }) => (lineage ?? run.lineage) !== run.lineage)
         const isExpected = gaveWay.delete(run) || mayAbandon || (run.discardsCommands && dropped.some(({ data }) => data.kind === 'yield'))
-        if (!isExpected && dropped.length > 0)
+        // A member that a rewritten lineage contradicts rejoins if that loses no command. `restoredVolumes` looks for the pruned ones.
+        const hasAll = (other: MemberRun): boolean => other !== run && dropped.every((entry) => mayHaveCommands(other, entry))
+        const mayRejoin = run.oracle.isRewritten && sim.runsOf(run.plan.index).some(hasAll)
+        if (!isExpected && !mayRejoin && dropped.length > 0)
           fail(`${run.name} restarted as a new incarnation and dropped ${dropped.length} entries without an event`)
       },
     }
   },
+}
+
+function mayHaveCommands({ asked: { log } }: MemberRun, entry: SeenEntry): boolean {
+  return entry.data.kind !== 'commands' || entry.index <= log.boundary.index || log.at(entry.index) === entry
 }

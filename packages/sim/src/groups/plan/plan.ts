@@ -1,5 +1,5 @@
 import { createDraw, type Draw } from '../../draw.ts'
-import { hasBadDays, hasResizes, isCombined, usesAgreedTime, usesDiskMachine, usesGroupClients } from '../../form.ts'
+import { hasBadDays, hasResizes, hasRestores, isCombined, usesAgreedTime, usesDiskMachine, usesGroupClients } from '../../form.ts'
 import { drawMembership, drawMembersPlan, forking, withClientNodes, withClients } from './members.ts'
 import type { PlanLimits } from './members.ts'
 import { BAD_DAYS, FAULTS } from './types.ts'
@@ -15,6 +15,7 @@ const SHAPE = {
 }
 
 export function drawGroupsPlan(seed: string, limits: PlanLimits = {}): GroupsPlan {
+  if (hasRestores(seed)) return drawRestores(seed)
   if (isCombined(seed)) return drawCombined(seed)
   if (hasResizes(seed)) return drawResizes(seed)
   const plan = drawMembersPlan('groups', seed, SHAPE, limits)
@@ -85,6 +86,22 @@ function drawResizes(seed: string): GroupsPlan & { readonly onDisk: OnDiskPlan }
 /** Adds bad days and clients to the changes of `replicas`. Both make calls wait, so more callers keep each lineage written to. */
 function drawCombined(seed: string): GroupsPlan {
   return { ...withBadDays(withClientNodes('groups', drawResizes(seed))), clients: 8 }
+}
+
+/** One group that discards commands. No fault destroys a disk, so only a restored volume can lose a command. */
+function drawRestores(seed: string): GroupsPlan {
+  const faults = ['partition', 'break', 'pause', 'restart', 'transfer'] as const
+  const shape = { ...SHAPE, members: [3, 3, 3, 3, 3, 5], observers: [0], newcomers: [0], faults }
+  const plan = withDiskMachines(drawMembersPlan('groups', seed, shape, {}))
+  return {
+    ...plan,
+    nodes: plan.nodes.map((node) => ({ ...node, joinAtMs: 0 })),
+    groups: plan.groups.slice(0, 1).map((group) => ({ ...group, minMembers: 1, resubmit: false })),
+    hasBursts: false,
+    safetyMs: plan.safetyMs + 8_000,
+    faultEveryMs: 3 * plan.faultEveryMs,
+    onDisk: { ...plan.onDisk, quorum: 2, cuts: 0.1, forcesRecovery: false, restores: true },
+  }
 }
 
 function drawGroup(draw: Draw, index: number): GroupPlan {

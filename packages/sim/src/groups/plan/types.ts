@@ -85,6 +85,8 @@ export interface OnDiskPlan {
   readonly badDays?: readonly BadDay[]
   /** Whether an operator decides which machines run, and with how many replicas. */
   readonly resizes?: boolean
+  /** Whether an operator returns volumes to earlier copies. */
+  readonly restores?: boolean
 }
 
 export const BAD_DAYS = ['migration', 'damage', 'stuck entry'] as const

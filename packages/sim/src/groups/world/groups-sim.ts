@@ -22,6 +22,8 @@ export interface RegisterProbe extends MemberProbe {
   onTaken?(run: RegisterRun, state: RegistersState): void
   onInstall?(run: RegisterRun, state: RegistersState): void
   onRead?(reading: RegisterReading): void
+  /** The volume of a stopped machine has returned to an earlier copy. */
+  onRestored?(machine: MemberMachine): void
 }
 
 /** What the members learn from the bad days of `bad-days/`, and report to them. */

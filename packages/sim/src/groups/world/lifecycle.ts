@@ -148,6 +148,7 @@ export function rot(sim: MembersSim, machine: MemberMachine, draw: Draw): boolea
   bytes[at] = (bytes[at] as number) ^ (1 << draw.int(0, 7))
   disk.put(path, bytes)
   machine.isCorrupt = true
+  sim.hasFlippedBit = true
   return true
 }
 

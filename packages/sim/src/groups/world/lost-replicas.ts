@@ -33,10 +33,14 @@ export class LostReplicas {
     })
   }
 
+  /** Whether a partition has separated two peers at any moment since the virtual time `since`. */
+  wereSeparated(a: PeerId, b: PeerId, since: number): boolean {
+    return this.#partitions.some(({ separates, until }) => until >= since && separates(a, b))
+  }
+
   /** Whether the client has lost a peer since the virtual time `since`. `dead` are the killed processes. */
   hasLost(client: Endpoint, since: number, dead: readonly PeerId[]): boolean {
-    const isCutOff = (peer: PeerId): boolean =>
-      this.#partitions.some(({ separates, until }) => until >= since && separates(client.id, peer))
+    const isCutOff = (peer: PeerId): boolean => this.wereSeparated(client.id, peer, since)
     return (
       (this.#endedAt.get(client) ?? -1) >= since || client.connections.value.values().some((peer) => dead.includes(peer) || isCutOff(peer))
     )

@@ -166,6 +166,8 @@ export interface MemberProbe {
   onLeft?(run: MemberRun, from: LineageId, log: LogMirror): void
   /** A store was asked to save a snapshot. */
   onSnapshot?(run: MemberRun, snapshot: SnapshotMeta): void
+  /** A store was asked to replace its log by a fetched snapshot. */
+  onReplaced?(run: MemberRun): void
   /**
    * Called when a member considers an entry committed. `known` is the entry that other members have committed at that
    * index, if any.
@@ -240,6 +242,8 @@ export abstract class MemberRun {
   pending = new Set<Pending>()
   /** Whether the simulated state machine is set to fail: it throws when it applies the next command. */
   isBroken = false
+  /** Whether the member has emptied its log, to continue as a new incarnation. */
+  hasStartedOver = false
   #hasThrown = false
   /** Position of the last change that the member has applied. */
   applied: { index: Index; offset: number } = { index: 0, offset: 0 }
@@ -367,6 +371,7 @@ export abstract class MemberRun {
     const before = asked.state
     const owner = this.memberId
     const gone = reset === undefined ? [] : asked.log.restart({ ...reset, lineage: undefined })
+    this.hasStartedOver ||= gone.length > 0
     if (reset !== undefined) this.#sim.notify((probe) => probe.onReset?.(this, gone))
     if (truncateFrom !== undefined) {
       const dropped = asked.log.cut(truncateFrom)
@@ -420,11 +425,13 @@ export abstract class MemberRun {
     const state = also?.hardState === undefined ? undefined : readStoredState(also.hardState)
     if (state !== undefined) this.#moveOn(state)
     this.#sim.notify((probe) => probe.onSnapshot?.(this, snapshot))
-    return this.#change((holding) => {
+    const done = this.#change((holding) => {
       holding.snapshot = snapshot
       if (state !== undefined) holding.state = state
       if (also?.reset !== undefined) holding.log.restart({ index: snapshot.index, term: snapshot.term, lineage })
     })
+    if (also?.reset !== undefined) this.#sim.notify((probe) => probe.onReplaced?.(this))
+    return done
   }
 
   #moveOn(state: StoredState): void {
@@ -538,6 +545,8 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
   readonly seen = { superseded: 0, fetched: 0, bursts: 0 }
   /** Further such counts, by their names in the outcome. */
   readonly counted: Record<string, number> = {}
+  /** Whether a bit has been flipped on any disk. */
+  hasFlippedBit = false
   phase: 'safety' | 'healing' | 'farewell' = 'safety'
   readonly #callsById = new Map<number, MemberCall>()
   #moment = 0

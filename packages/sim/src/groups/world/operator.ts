@@ -65,10 +65,12 @@ export class GroupOperator {
 
   /** Whether the manual lets the group wait for `recover()` while all machines run. Any other wait must end by itself. */
   #mayLackMajority({ index, resubmit }: GroupPlan): boolean {
-    const { plan, machines, oracles } = this.#sim
+    const { plan, machines, oracles, runs } = this.#sim
     const hasLostDirectory = machines.some(({ wiped, moved }) => wiped > 0 || moved.has(index))
+    // Voters whose restored logs are contradicted, and have no command of their own, rejoin as new members.
+    const hasLostVoter = oracles[index]?.isRewritten === true && runs.some(({ hasStartedOver }) => hasStartedOver)
     const awaitsDisks = !resubmit || (plan.onDisk?.quorum ?? 1) > 1
-    return awaitsDisks && (hasLostDirectory || oracles[index]?.isForced === true || plan.onDisk?.resizes === true)
+    return awaitsDisks && (hasLostDirectory || hasLostVoter || oracles[index]?.isForced === true || plan.onDisk?.resizes === true)
   }
 
   /** Keeps one side of a conflict, usually one that serves. Stops the other side's members, and starts them empty, with `existing`. */

@@ -89,6 +89,10 @@ export class GroupOracle {
   readonly refused = new Set<number>()
   /** Whether the operator has called `recover()`. */
   isForced = false
+  /** Whether a volume has returned to an earlier copy. Two leaders of one term may then write different entries at one index. */
+  isRestored = false
+  /** Whether a restored volume has led to a leader that lacks a committed entry, or repeats a term. A lineage then has several logs. */
+  isRewritten = false
 
   /**
    * Whether the lineage contains the change with this id. It does if it has applied the change itself, or has merged
@@ -149,7 +153,7 @@ export class GroupOracle {
     if (lineage === undefined) throw new Error(`the log entry at index ${raw.index} does not belong to any known lineage`)
     const history = this.learn({ id: lineage })
     const there = history.entries.get(raw.index)
-    const known = there?.find(({ term }) => term === raw.term)
+    const known = there?.find(({ term, bytes }) => term === raw.term && (!this.isRestored || Buffer.compare(bytes, raw.bytes) === 0))
     if (known !== undefined) return { entry: known, isNew: false }
     const entry: SeenEntry = {
       lineage,
