@@ -87,8 +87,17 @@ export type Effect =
    * It then joins the lineage `next`, if that is given.
    */
   | { readonly type: 'breach'; readonly reason: string; readonly next?: Lineage }
-  /** This member's log or state differs from the majority's, so it has to rejoin the group under a new member id, unless it `isReplay`. For `isAlone`, see `differsAlone`. */
-  | { readonly type: 'diverged'; readonly index: Index; readonly peerId: PeerId; readonly isReplay?: true; readonly isAlone?: boolean }
+  /** This member's log or state differs from the majority's, so it has to rejoin the group under a new member id, unless it `isReplay`. For `isAlone`, see `differsAlone`. A state that `isSound` is merged afterwards. */
+  | {
+      readonly type: 'diverged'
+      readonly index: Index
+      readonly peerId: PeerId
+      readonly isReplay?: true
+      readonly isAlone?: boolean
+      readonly isSound?: true
+    }
+  /** This member has made its log a lineage of its own, because the group contradicts its committed entries. */
+  | { readonly type: 'stood-apart'; readonly reason: string }
   /** The leader appends no `upgrade` entry. `older` is the member that would stop at it, if that is the reason. */
   | { readonly type: 'upgrade-refused'; readonly older: PeerId | undefined; readonly level: number }
   /** Deliver the next tick in `ms` milliseconds, ahead of the regular schedule. */

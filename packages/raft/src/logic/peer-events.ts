@@ -24,7 +24,9 @@ import type { MemberId } from './types.ts'
 
 export function onBondUp(s: State, member: MemberId): void {
   const voter = voterOf(s.log.configuration, member.peerId)
-  s.peers.set(member.peerId, new Peer(member, s.now, voter !== undefined))
+  const peer = new Peer(member, s.now, voter !== undefined)
+  peer.commitAtBond = s.commit
+  s.peers.set(member.peerId, peer)
   forgetAbsence(s, member)
   // If this member is waiting for this peer's consent to a recovery from a lost majority, discard the pending request.
   // That makes this member ask again. The peer has just reconnected, so the request or its response may have been lost

@@ -4,7 +4,7 @@ import { versionOfLevel } from './level.ts'
 import type { MemoryUse } from './membership/voter-selection.ts'
 import type { HelloMessage } from './messages.ts'
 import { Progress, type WindowLimits } from './replication/progress.ts'
-import type { LineageId, MemberId, Term } from './types.ts'
+import type { Index, LineageId, MemberId, Term } from './types.ts'
 
 /** The part of a peer's announced status that the core needs. */
 export interface PeerStatus {
@@ -48,6 +48,8 @@ export class Peer {
    * That includes a node that has restarted, and was listed under its previous member identity.
    */
   readonly isReturning: boolean
+  /** This member's commit index when the bond was established. The peer has sent all its `hello` messages since. */
+  commitAtBond: Index = 0
   /** When the peer last sent a message as a member of this lineage. */
   lastContactAt: number
   /** The last beat of the bond that has stood in for a heartbeat: its send time as `State.uptime`, and when it was acknowledged. */

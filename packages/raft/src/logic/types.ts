@@ -26,3 +26,8 @@ export interface MemberId {
   /** A random id of 16 hex digits. A durable store preserves it across restarts. */
   readonly incarnation: string
 }
+
+/** Whether a log that ends at `a` is at least as up to date as one that ends at `b` (Raft paper, 5.4.1). */
+export function isUpToDate(a: Cursor, b: Cursor): boolean {
+  return a.term > b.term || (a.term === b.term && a.index >= b.index)
+}

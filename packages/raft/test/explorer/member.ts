@@ -333,6 +333,8 @@ export class Member {
       case 'need-successor':
         this.successor = effect
         return
+      case 'stood-apart':
+        throw new Error(`stood apart: ${effect.reason}`)
       case 'breach':
         if (effect.reason.includes('conflicting entry')) throw new Error(`breach: ${effect.reason}`)
         this.#breach = effect

@@ -236,6 +236,22 @@ test.for([true, false])('the leader of a child that cannot commit returns only t
   expect(effectsOf(a, 'breach').map(({ next }) => next.id)).toEqual(may ? [parent.id] : [])
 })
 
+describe('of two lineages with the same commands, each with an outdated refusal of the other', () => {
+  const alone = History.founded('parent', 'A').commands(2)
+  const child = alone.forked('child', 'B')
+
+  test.for([
+    ['the parent gives way', 'A', alone, child, child.id],
+    ['the child stays', 'B', child, alone, undefined],
+  ])('%s', ([, name, own, other, heir]) => {
+    const member = leader(name, own)
+    member.step({ type: 'serve' })
+    member.hears(new LoneMember('P', other), { ...led(other), refuses: [own.id] })
+    expect(mayLeaveFor(member.state, other.id)).toBe(true)
+    expect(yieldOf(member)).toBe(heir)
+  })
+})
+
 describe('a group without replicas', () => {
   const UNSIZED = { replicas: undefined }
 

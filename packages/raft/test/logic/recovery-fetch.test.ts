@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { Cluster, type NodeOptions } from './cluster.ts'
+import { History, LoneMember } from './lone-member.ts'
 
 const IN_MEMORY: NodeOptions = { durable: false, timing: { recoveryTimeout: 20_000 }, limits: { snapshotEntries: 4, tailEntries: 2 } }
 
@@ -221,4 +222,19 @@ test('leavers that do not respond to a fetch take turns, which grow longer', () 
   state.recovery.fetching = { peerId: 'a', previous: state.log.last, at: state.now }
   for (const end = state.now + 1.75 * state.options.timing.electionTimeout; state.now < end;) cluster.pass(cluster.node('b'), 50)
   expect(cluster.packets.flatMap(({ to, message }) => (message.type === 'fetch' ? [to] : []))).toEqual(['c', 'a'])
+})
+
+describe('an empty member copies the log of a peer', () => {
+  const history = History.founded('waiting', 'PXY').commands(2)
+
+  test.for([
+    ['that is in no conflict', true, {}],
+    ['that is in conflict', false, { refuses: [History.founded('serving', 'B').id] }],
+    ['whose whole hello has not arrived', false, { contents: undefined, roundTrips: undefined }],
+  ])('%s: %s', ([, copies, hello]) => {
+    const peer = new LoneMember('P', history)
+    const member = new LoneMember('A', new History(history.lineage, undefined, []), { replicas: 3 }).hears(peer, hello)
+    member.tick(3_000)
+    expect(member.sent('fetch', peer) !== undefined).toBe(copies)
+  })
 })

@@ -286,6 +286,47 @@ describe('beside a service', () => {
   })
 })
 
+describe('two volumes that return from older copies', () => {
+  /** Returns the members after a full stop, with the current one last. */
+  async function restoreTwo(rig, count) {
+    const members = await rig.found(3, 'copied', 3)
+    const copies = members.slice(0, 2).map(({ disk }) => ({ disk, copy: disk.copy() }))
+    await rig.write(members[0], 'later', count)
+    rig.crash(members)
+    for (const { disk, copy } of copies) {
+      for (const path of disk.paths()) disk.put(path, undefined)
+      for (const path of copy.paths()) disk.put(path, copy.read(path))
+    }
+    return members
+  }
+
+  it.each([1, 2, 3])('follow the current member if it starts with them (seed %d)', { tags: ['slow'] }, async (seed) => {
+    const rig = await start({ seed })
+    const members = await restoreTwo(rig, 40)
+    await rig.restart(members)
+    await rig.expectServing(members, ['copied', 'later'])
+  })
+
+  it('leave the current member its commands if it starts later, also across a restart', { tags: ['slow'] }, async () => {
+    const rig = await start()
+    const [a, b, current] = await restoreTwo(rig, 40)
+    await rig.restart([a, b])
+    await rig.cluster.leader([a, b])
+    for (let starts = 0; starts < 2; starts++) {
+      await rig.restart([current])
+      await rig.expectWaiting([current])
+      expect(wordsOf(current)).toEqual(['copied', 'later'])
+    }
+    expect(rig.warnings.join()).toContain('returned from older copies')
+
+    rig.crash([a, b])
+    await rig.restart([a, b], { wiped: true, existing: true })
+    await rig.cluster.run(current.group.recover())
+    await rig.expectServing([a, b, current], ['copied', 'later'])
+    expect(a.machine.lines).toHaveLength(3 + 40 + 1)
+  })
+})
+
 describe('all replicas restart', () => {
   it.each([
     [1, 5],

@@ -122,7 +122,9 @@ export class ScriptRunner {
     for (const { name, terms } of this.#given) {
       const entries = terms.map((each, i) => ({ index: i + 1, term: each, data: i === 0 ? founding : commandOf(`${each}/${i + 1}`) }))
       const hardState = { lineage: { id: LINEAGE }, term, vote: undefined, commit: 1 }
-      this.#cluster.add(name, this.#options, { hardState, snapshot: undefined, first: 1, entries })
+      const { core } = this.#cluster.add(name, this.#options, { hardState, snapshot: undefined, first: 1, entries })
+      // The given logs are those of running members, so none of them lets a later log go first.
+      Object.assign(core.state, { commitAtStart: undefined })
     }
   }
 

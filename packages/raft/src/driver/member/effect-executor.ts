@@ -58,6 +58,8 @@ const MOVED = 'this node transfers leadership to %s, which is nearer to the othe
 const RELIEVED = "this node's event loop keeps stalling, so it transfers leadership to %s; move heavy work to a thread"
 const DISPUTED =
   "the state that this member has replayed up to index %d differs from the snapshot that the group took there. The member keeps its log, and compares again at the next snapshot. Unless a release has corrected the machine's snapshots, check that apply() is deterministic"
+const APART =
+  '%s. Other members have probably returned from older copies of their volumes. This member keeps its commands in a Raft log (lineage) of its own, and waits for an operator: see docs/lost-disks.md'
 const ENDED = 'this Raft log (lineage %s) has ended and merges into another log of the group (lineage %s)'
 
 /** Executes the effects that a member's Raft core returns, by dispatching them to the driver's components. */
@@ -103,11 +105,7 @@ export class EffectExecutor {
         env.metrics.role(effect.role)
         return view.role.set(effect.role)
       case 'leader':
-        this.leaderChanged(effect.leader)
-        context.changes.leader(effect.leader, effect.term)
-        context.logReadiness()
-        this.#transitions.leaderChanged(effect.leader, context.state?.lineage?.id, effect.term)
-        return view.events.publish({ type: 'leader', leader: effect.leader, term: effect.term })
+        return this.#onLeader(effect)
       case 'membership':
         context.changes.voters(effect.configuration)
         incarnation.membership.want(effect.configuration.voters.map(({ peerId }) => peerId).filter((peer) => peer !== env.me))
@@ -125,7 +123,8 @@ export class EffectExecutor {
       case 'breach':
         return context.rejoin({ ...CloseReasons.ProtocolViolation, detail: effect.reason }, true, { next: effect.next })
       case 'diverged':
-        return effect.isReplay === true ? env.logger.warn(DISPUTED, effect.index) : this.#onDiverged(effect)
+      case 'stood-apart':
+        return this.#onDifference(effect)
       case 'fatal':
         return this.#onFatal(effect.reason, effect.isOfState === true)
       case 'departed':
@@ -154,6 +153,15 @@ export class EffectExecutor {
     this.#context.incarnation?.runner.withdraw()
     for (const waiting of [calls, resubmission, reads]) waiting.leaderChanged(leader !== undefined)
     contributor.wake()
+  }
+
+  #onLeader({ leader, term }: Extract<Effect, { type: 'leader' }>): void {
+    const context = this.#context
+    this.leaderChanged(leader)
+    context.changes.leader(leader, term)
+    context.logReadiness()
+    this.#transitions.leaderChanged(leader, context.state?.lineage?.id, term)
+    context.view.events.publish({ type: 'leader', leader, term })
   }
 
   #logSlowness(effect: Extract<Effect, { type: 'store-stalled' | 'applies-slowly' | 'relieved' }>): void {
@@ -203,7 +211,14 @@ export class EffectExecutor {
     else fail(isOfState ? machine.adviceOnState : '')
   }
 
-  #onDiverged({ peerId, index, isAlone = false }: Extract<Effect, { type: 'diverged' }>): void {
+  #onDifference(effect: Extract<Effect, { type: 'diverged' | 'stood-apart' }>): void {
+    const { logger } = this.#context.env
+    if (effect.type === 'stood-apart') logger.warn(APART, effect.reason)
+    else if (effect.isReplay === true) logger.warn(DISPUTED, effect.index)
+    else this.#onDiverged(effect)
+  }
+
+  #onDiverged({ peerId, index, isAlone = false, isSound }: Extract<Effect, { type: 'diverged' }>): void {
     const { env, snapshots, state } = this.#context
     env.metrics.count('raft.diverged')
     const failure = snapshots.onDiverged?.(index, isAlone)
@@ -215,7 +230,7 @@ export class EffectExecutor {
         ...CloseReasons.ProtocolViolation,
         detail: `the member's log or state differs from the majority's at index ${index}${advice}`,
       },
-      false,
+      isSound === true,
       { event: { type: 'diverged', peerId, index } },
     )
   }

@@ -8,6 +8,7 @@ import { becomeFollower, setTerm } from '../role.ts'
 import type { SnapshotMeta } from '../snapshot/snapshot-meta.ts'
 import type { State } from '../state.ts'
 import type { Cursor } from '../types.ts'
+import { snapshotContradicts } from './contradiction.ts'
 
 // This file copies log entries between members while their lineage has no leader. That is needed when the lineage has
 // lost its majority, and one of the remaining members is to continue it as a new (child) lineage. That member first
@@ -109,6 +110,7 @@ export function onSurvivorSnapshot(s: State, peer: Peer, snapshot: SnapshotMeta)
   if (s.recovery.fetching?.peerId !== peer.id.peerId || s.leader !== undefined) return
   const { peerId } = peer.id
   abandonFetch(s)
+  if (snapshotContradicts(s, snapshot)) return void s.recovery.contradicted.add(peerId)
   if (snapshot.term >= s.term && s.role === 'candidate') becomeFollower(s, s.term, undefined)
   if (snapshot.term > s.term) setTerm(s, snapshot.term)
   if (!hasUpTo(s, snapshot)) return requestSnapshot(s, snapshot)

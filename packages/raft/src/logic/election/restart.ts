@@ -1,0 +1,44 @@
+/**
+ * Lets the longest log go first after a full stop. Two volumes that have returned from older copies could otherwise outvote the one
+ * current member. Any voter may still win in the end, so this changes only the order of the campaigns.
+ */
+import { isVoter } from '../configuration.ts'
+import type { Peer } from '../peer.ts'
+import { becomeFollower } from '../role.ts'
+import type { State } from '../state.ts'
+import { isUpToDate } from '../types.ts'
+
+/** How long a newly connected voter with a later log goes first, in election timeouts. */
+const LATER_LOG_TIMEOUTS = 3
+
+/** Whether this member has started from a log on disk, and has learnt of no commit since. */
+function hasJustRestarted({ options, commit, commitAtStart }: State): boolean {
+  return options.durable && commit === commitAtStart
+}
+
+/** Returns how much longer this member leaves the campaign to a voter with a later log, ms. */
+export function waitForLaterLog(s: State): number {
+  if (!hasJustRestarted(s)) return 0
+  const connected = [...s.peers.values()].filter((peer) => mayGoFirst(s, peer)).map(({ since }) => since)
+  return Math.max(0, Math.max(...connected) + LATER_LOG_TIMEOUTS * s.options.timing.electionTimeout - s.now)
+}
+
+function mayGoFirst({ lineage, log }: State, { id, isLeaving, mayVote, introduction: hello }: Peer): boolean {
+  if (hello === undefined || hello.led || hello.lineage !== lineage?.id) return false
+  return mayVote && !isLeaving && isVoter(hello.configuration, id) && !isUpToDate(log.last, hello.last)
+}
+
+/** Whether a voter with an earlier log may be waiting for this member's campaign. The member then does not wait for its own timer. */
+export function isAwaitedAfterRestart(s: State): boolean {
+  return hasJustRestarted(s) && s.leader === undefined && s.role === 'follower' && s.now >= s.lastContactAt
+}
+
+/**
+ * Postpones the campaign of a member whose higher term deposes a leader. A majority on restored volumes may have written under that
+ * leader, and this member would replace those writes if it won.
+ */
+export function yieldToDeposed(s: State): void {
+  if (!hasJustRestarted(s) || s.leader !== undefined) return
+  becomeFollower(s, s.term, undefined)
+  s.lastContactAt += s.options.timing.electionTimeout
+}
