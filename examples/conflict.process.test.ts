@@ -1,4 +1,4 @@
-/** Follows "Recover from lost disks" and "End a conflict" of the manual, with 'examples/tutorials/sqlite/server.ts'. */
+/** Follows docs/lost-disks.md, with 'examples/tutorials/sqlite/server.ts'. */
 import { cpSync, mkdtempDisposableSync, renameSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,31 +10,35 @@ import { root } from '../tools/test/workspace.ts'
 
 afterEach(killAll)
 
+function shopIn(room) {
+  const path = (name) => join(room.path, name)
+  const run = (command, env) =>
+    type(`cd examples/tutorials/sqlite && exec node ${command} 2>&1`, {
+      MOSAIK_MACHINE_DIR: room.path,
+      NODE_OPTIONS: `${process.env.NODE_OPTIONS} --conditions=@mosaik/source`,
+      ...env,
+    })
+  const start = (name, env) => run('server.ts', { MOSAIK_REPLICAS: '3', MOSAIK_DATA_DIR: path(name), PORT: '0', ...env })
+  const mosaik = (words) =>
+    run(`${root}/apps/mosaik/src/main.ts ${words}`, { MOSAIK_NETWORK_ID: 'shop', MOSAIK_CLI_GROUP_SECRET: 'shop key' })
+  const urlOf = (replica) => replica.first(/^http:.*/m)
+  const order = async (replica, item) =>
+    expect(await (await fetch(`${await urlOf(replica)}/orders/${item}`, { method: 'POST' })).json()).toMatchObject({ item })
+  const kill = (...replicas) => Promise.all(replicas.map((replica) => (replica.kill(), replica.ended)))
+  const stop = (...replicas) => Promise.all(replicas.map((replica) => (replica.interrupt(), replica.ended)))
+  const rescue = async (name) => {
+    expect(await run(`rescue.ts ${path(name)} ${path(`${name}.db`)}`).ended).toBe(0)
+    using file = new DatabaseSync(path(`${name}.db`), { readOnly: true })
+    return Array.from(file.prepare('SELECT item FROM orders').iterate(), ({ item }) => item)
+  }
+  return { path, start, mosaik, urlOf, order, kill, stop, rescue }
+}
+
 it(
   "no order is lost when old machines return after a recovery, and 'examples/tutorials/sqlite/rescue.ts' saves their writes",
   async () => {
     using room = mkdtempDisposableSync(join(tmpdir(), 'mosaik-'))
-    const path = (name) => join(room.path, name)
-    const run = (command, env) =>
-      type(`cd examples/tutorials/sqlite && exec node ${command} 2>&1`, {
-        MOSAIK_MACHINE_DIR: room.path,
-        NODE_OPTIONS: `${process.env.NODE_OPTIONS} --conditions=@mosaik/source`,
-        ...env,
-      })
-    const start = (name, env) => run('server.ts', { MOSAIK_REPLICAS: '3', MOSAIK_DATA_DIR: path(name), PORT: '0', ...env })
-    const mosaik = (words) =>
-      run(`${root}/apps/mosaik/src/main.ts ${words}`, { MOSAIK_NETWORK_ID: 'shop', MOSAIK_CLI_GROUP_SECRET: 'shop key' })
-    const urlOf = (replica) => replica.first(/^http:.*/m)
-    const order = async (replica, item) =>
-      expect(await (await fetch(`${await urlOf(replica)}/orders/${item}`, { method: 'POST' })).json()).toMatchObject({ item })
-    const kill = (...replicas) => Promise.all(replicas.map((replica) => (replica.kill(), replica.ended)))
-    const stop = (...replicas) => Promise.all(replicas.map((replica) => (replica.interrupt(), replica.ended)))
-    const rescue = async (name) => {
-      expect(await run(`rescue.ts ${path(name)} ${path(`${name}.db`)}`).ended).toBe(0)
-      using file = new DatabaseSync(path(`${name}.db`), { readOnly: true })
-      return Array.from(file.prepare('SELECT item FROM orders').iterate(), ({ item }) => item)
-    }
-
+    const { path, start, mosaik, urlOf, order, kill, stop, rescue } = shopIn(room)
     const [ann, bob, eve] = ['ann', 'bob', 'eve'].map((name) => start(name))
     await Promise.all([ann, bob, eve].map(urlOf))
     await order(eve, 'hat')
@@ -80,6 +84,47 @@ it(
     const orders = mosaik(`sql --format csv "SELECT group_concat(item, ' ') FROM orders"`)
     expect(await orders.first(/^hat.*/m)).toBe('hat scarf glove cap belt')
     await kill(...service)
+  },
+  200_000 * TIME_FACTOR,
+)
+
+it(
+  'the current replica waits beside two volumes from snapshots, and no order is lost',
+  async () => {
+    using room = mkdtempDisposableSync(join(tmpdir(), 'mosaik-'))
+    const { path, start, mosaik, urlOf, order, kill, stop, rescue } = shopIn(room)
+    const lost = ['ann', 'bob']
+    const before = ['eve', ...lost].map((name) => start(name))
+    await Promise.all(before.map(urlOf))
+    await order(before[0], 'hat')
+    await kill(...before)
+    for (const name of lost) cpSync(path(name), path(`${name}-snapshot`), { recursive: true })
+    const since = ['eve', ...lost].map((name) => start(name))
+    const orders = ['hat', ...Array.from({ length: 40 }, (_, i) => `cap${i}`)]
+    for (const item of orders.slice(1)) await order(since[0], item)
+    await kill(...since)
+
+    const restored = lost.map((name) => start(`${name}-snapshot`))
+    await order(restored[0], 'scarf')
+    const eve = start('eve')
+    await eve.first(/is in conflict/)
+    const doctor = mosaik('doctor')
+    await doctor.first(/sql is in conflict: \S+ \S+ waits on [^,]+: \d+ commands, founded$/m)
+    expect(await doctor.ended).toBe(1)
+    cpSync(path('eve'), path('copy'), { recursive: true })
+    expect(await rescue('copy')).toEqual(orders)
+
+    // The first test has a recovery too, so only the campaign pays for these processes.
+    if (sized(false, true)) {
+      await stop(...restored)
+      restored.push(...['joe', 'kim'].map((name) => start(name, { MOSAIK_EXISTING: 'true' })))
+      await restored.at(-1).first(/sql waits: /)
+      expect(await Promise.all(['sql', 'shop'].map((group) => mosaik(`group ${group} recover`).ended))).toEqual([0, 0])
+      await urlOf(eve)
+      expect(await mosaik(`sql --format csv "SELECT group_concat(item, ' ') FROM orders"`).first(/^hat.*/m)).toBe(orders.join(' '))
+      expect(await rescue('ann-snapshot')).toEqual(['hat', 'scarf'])
+    }
+    await kill(eve, ...restored)
   },
   200_000 * TIME_FACTOR,
 )
