@@ -33,12 +33,12 @@ describe('a member with a later command keeps its log', () => {
   test.for([
     ['at an entry of another term', own, copied.elections(1), ({ append }) => append(3)],
     ['at a previous entry of another term', own, copied.elections(1), ({ append }) => append(4)],
-    ['behind its checkpoint', own.pruned(), copied.elections(1), ({ append }) => append(3)],
+    ['behind its checkpoint', own.pruned(), others(copied.elections(1), 9), ({ append }) => append(3, 4)],
     [
       'at a longer log of an earlier term',
       copied.elections(2).commands(1),
       others(copied, 6).elections(3),
-      ({ offer }) => offer(others(copied, 6).pruned().snapshot),
+      ({ offer }) => offer({ ...others(copied, 6).pruned().snapshot, terms: undefined }),
     ],
     ['at a shorter log of its own term', copied.elections(1).commands(3), others(copied.elections(1), 1), ({ append }) => append(5)],
     ['at a snapshot before its commit index', own, copied.elections(1), ({ offer }) => offer()],

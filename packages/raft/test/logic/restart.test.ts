@@ -72,6 +72,14 @@ describe('a restarted member', () => {
     expect(asked(later, undefined, { preference: 'observer' }).state.role).toBe('follower')
   })
 
+  test('continues an election that it has begun', () => {
+    const c = asked(later, (member, a) => {
+      member.tick(electionTimeout + electionJitter)
+      member.receive(a, { ...envelope, type: 'vote-answer', pre: true, campaign: 2, verdict: 'granted' })
+    })
+    expect(c.state.role).toBe('candidate')
+  })
+
   test.for([0, electionTimeout + electionJitter])('waits one more timeout after it has deposed a leader at %d ms', (at) => {
     const c = asked(later.elections(1), (member, a) => {
       member.tick(at)
