@@ -41,6 +41,8 @@ export interface DiskStateMachine<Command, Query, Result, Reply = void> extends 
   readonly levelHooks?: LevelHooks
   /** @internal Whether the group rises to `TIME_LEVEL` at once, whatever `compatibleWith` says. */
   readonly needsTimeLevel?: boolean
+  /** @internal Whether the leader's state stands if no majority agrees on a checkpoint. That suits a machine whose `apply` no user can correct. */
+  readonly leaderBreaksTies?: boolean
   /** @internal Whether a query is certain not to block its member, so that it can move with its client. */
   neverBlocks?(query: Query): boolean
   /** @internal Whether a query is so likely to stop its member that a client never sends it again after it has lost that member. */
@@ -86,6 +88,8 @@ export interface LevelHooks {
   correctQuotes?(isNew: boolean): readonly string[]
   /** Called when a checkpoint has become the state, with what the log had set by then. */
   resume?(terms: Pick<ApplyContext, 'level' | 'shortage'>): void
+  /** Discards the changes since the last checkpoint and a `queryFailure`, and keeps the views open. Returns whether it has. */
+  rollBack?(): boolean
   /** Estimates the room that the changes since the last checkpoint take. It must be cheap, and no outcome depends on it. */
   changedBytes?(): number
   /** Takes the place of `applyRules`. It runs all migrations after `from`, or returns an error and changes nothing. */

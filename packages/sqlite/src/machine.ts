@@ -66,6 +66,7 @@ export function machineOn(
     levelHooks: {
       begin: (time) => runner.beginLevel(time),
       correctQuotes: (isNew) => runner.use((files) => files.current.connection.correctQuotes(isNew)),
+      rollBack: () => runner.use((files) => files.rollBack()),
       changedBytes: () => runner.changedBytes,
       migrate: (from, to, time) => runner.migrate(from, migrations.slice(from, to), time),
     },

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { groupKey, readGroupState } from '@mosaik/raft'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { startCluster } from './cluster.ts'
 import { contents, manyRows, opened, saved, sqlMachine, temporary } from './support.ts'
 
@@ -161,6 +161,54 @@ it.each(['differs', 'has no row'])('an index entry that %s fails only its calls,
   for (const each of cluster.members) expect(await cluster.read(each, 'SELECT count(*) FROM users')).toEqual([49])
   expect(cluster.members.flatMap(({ groups }) => groups.unready())).toEqual([])
   expect(cluster.logged.join()).not.toMatch(/state is damaged,|rejoins/)
+})
+
+describe('a read of a stale index', { tags: ['slow'] }, () => {
+  const READ = "SELECT name FROM users WHERE email = 'user7@example.org'"
+  const stale = (migrations) => startCluster(() => sqlMachine('', migrations), { restore: { from: withStaleIndex('has no row') } })
+
+  async function expectRows(cluster, rows) {
+    await cluster.pass('5s')
+    await cluster.converged()
+    for (const member of cluster.members) expect(await cluster.read(member, 'SELECT v FROM t')).toEqual(rows)
+    expect(cluster.logged.join()).not.toMatch(/rejoins|has failed/)
+  }
+
+  it('leaves the leader in office, and its open backup whole', async () => {
+    const cluster = await stale()
+    const leader = await cluster.leader()
+    await cluster.write(leader, 'INSERT INTO t VALUES (1)')
+    await cluster.pass('3s')
+    const view = leader.machine.source()
+    await cluster.write(leader, 'INSERT INTO t VALUES (2)')
+    const events = leader.events.length
+    await expect(cluster.read(leader, READ)).rejects.toThrow('malformed')
+    await cluster.write(leader, 'INSERT INTO t VALUES (3)')
+    await expectRows(cluster, [1, 2, 3])
+    expect(leader.events.slice(events)).toEqual([])
+    using copy = new DatabaseSync(saved(view))
+    expect(copy.prepare('SELECT v FROM t').all()).toEqual([{ v: 1 }])
+  })
+
+  it('loses no migration that no checkpoint has yet', async () => {
+    const cluster = await stale()
+    await cluster.write(cluster.members[0], 'INSERT INTO t VALUES (1)')
+    for (const member of cluster.members) await cluster.restart(member, { machine: () => sqlMachine('', ['UPDATE t SET v = v + 1']) })
+    await cluster.pass('5s')
+    const leader = await cluster.leader()
+    await cluster.run(leader.group.upgrade())
+    await expect(cluster.read(leader, READ)).rejects.toThrow('malformed')
+    await expectRows(cluster, [2])
+  })
+
+  it('does not apply a rejected entry after all', async () => {
+    const cluster = await stale()
+    const [member] = cluster.members
+    await expect(cluster.write(member, 'INSERT INTO t VALUES (1); DELETE FROM users WHERE id = 7')).rejects.toThrow('malformed')
+    await expect(member.group.query(READ, { consistency: 'weak' })).rejects.toThrow('malformed')
+    await expectRows(cluster, [])
+    expect(cluster.logged.join()).not.toContain('state is damaged,')
+  })
 })
 
 it("a damaged index fails the member at ALTER COLUMN, and does not decide the command's outcome", async () => {

@@ -29,15 +29,36 @@ export function storedNote(db: DatabaseSync): Uint8Array | undefined {
 export const hasWriters = (db: DatabaseSync): boolean =>
   db.prepare("SELECT 1 FROM pragma_table_info('_mosaik') WHERE name = 'writers'").get() !== undefined
 
+const storedRules = (db: DatabaseSync): number => Number(db.prepare('SELECT rules FROM _mosaik').get()?.['rules'])
+
+interface OpenDatabase {
+  readonly db: DatabaseSync
+  readonly connection: GuardedConnection
+  readonly pageCount: StatementSync
+  readonly freeCount: StatementSync
+}
+
+function connect(path: string): OpenDatabase {
+  using resources = new DisposableStack()
+  const db = resources.use(new sqlite.DatabaseSync(path, { defensive: true, readBigInts: true }))
+  if (pragmaNumber(db, 'page_count') === 0) db.exec('PRAGMA auto_vacuum = INCREMENTAL')
+  db.exec(SETTINGS)
+  db.exec(OWN_TABLE)
+  const counts = { pageCount: db.prepare('PRAGMA page_count'), freeCount: db.prepare('PRAGMA freelist_count') }
+  guardFunctions(db)
+  const connection = new GuardedConnection(db, path)
+  resources.move()
+  return { db, connection, ...counts }
+}
+
 /** An open database, which is always in a transaction. Each commit is copied from the write-ahead log into the main file. */
 export class DatabaseFile {
   readonly path: string
-  readonly connection: GuardedConnection
   /** The note that the file had when it was opened. */
   readonly note: Uint8Array | undefined
   rulesVersion: number
   readonly #resources: DisposableStack
-  readonly #db: DatabaseSync
+  #open: OpenDatabase
   /** Descriptor for the views. It outlives the connection, because closing it drops SQLite's locks on the file. */
   readonly #fd: number
   readonly #pageSize: number
@@ -45,8 +66,6 @@ export class DatabaseFile {
   #viewsOpened = 0
   /** Number of pages that were in use at the last commit. */
   #usedPages = 0
-  readonly #pageCount: StatementSync
-  readonly #freeCount: StatementSync
   /** The last commit. A reader in another program can keep its frames from being copied. */
   #last = { pages: 0, salt: 0n, frames: 0, isCopied: true }
 
@@ -55,19 +74,33 @@ export class DatabaseFile {
     this.path = path
     this.#fd = resources.adopt(openSync(path, 'a+', 0o600), closeSync)
     fdatasyncSync(this.#fd)
-    const db = (this.#db = resources.use(new sqlite.DatabaseSync(path, { defensive: true, readBigInts: true })))
-    if (pragmaNumber(db, 'page_count') === 0) db.exec('PRAGMA auto_vacuum = INCREMENTAL')
-    db.exec(SETTINGS)
-    db.exec(OWN_TABLE)
-    this.note = storedNote(db)
-    this.rulesVersion = Number(db.prepare('SELECT rules FROM _mosaik').get()?.['rules'])
-    this.#pageSize = pragmaNumber(db, 'page_size')
-    this.#pageCount = db.prepare('PRAGMA page_count')
-    this.#freeCount = db.prepare('PRAGMA freelist_count')
-    guardFunctions(db)
-    this.connection = new GuardedConnection(db, path)
+    this.#open = connect(path)
+    resources.defer(() => this.#disconnect())
+    this.note = storedNote(this.#db)
+    this.rulesVersion = storedRules(this.#db)
+    this.#pageSize = pragmaNumber(this.#db, 'page_size')
     this.#copyBackAndBegin()
     this.#resources = resources.move()
+  }
+
+  get connection(): GuardedConnection {
+    return this.#open.connection
+  }
+
+  get #db(): DatabaseSync {
+    return this.#open.db
+  }
+
+  /** Returns to the last commit. A new connection forgets as much as a restart would, and the views need only the descriptor. */
+  rollBack(): void {
+    this.#disconnect()
+    this.#open = connect(this.path)
+    this.rulesVersion = storedRules(this.#db)
+    this.#copyBackAndBegin()
+  }
+
+  #disconnect(): void {
+    if (this.#db.isOpen) this.#db.close()
   }
 
   /** Size of the database and of the used part of its write-ahead log, at the last commit. */
@@ -78,8 +111,8 @@ export class DatabaseFile {
   /** See `DiskStateMachine.pageUse`. Undefined once SQLite has failed, which the next command reports. */
   get pageUse(): { readonly grown: number; readonly reusable: number } | undefined {
     try {
-      const free = Number(this.#freeCount.get()?.['freelist_count'])
-      const used = Number(this.#pageCount.get()?.['page_count']) - free
+      const free = Number(this.#open.freeCount.get()?.['freelist_count'])
+      const used = Number(this.#open.pageCount.get()?.['page_count']) - free
       return { grown: Math.max(0, used - this.#usedPages) * this.#pageSize, reusable: free * this.#pageSize }
     } catch {
       return undefined

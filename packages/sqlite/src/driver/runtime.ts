@@ -44,7 +44,7 @@ export function localFailure(cause: unknown, path: string): Error | undefined {
     return Object.assign(new Error(`${text}; check that disk and the temporary directory (SQLITE_TMPDIR)`, { cause }), { code })
   if (DAMAGED.has(errcode & 255))
     return damageError(
-      `${text}; if an index is stale, run REINDEX. A member whose pages are damaged fetches the state from the others`,
+      `${text}; if an index is stale, run REINDEX, or for a search index its command 'rebuild'. A member whose pages are damaged fetches the state from the others`,
       cause,
     )
   return new MosaikError('ERR_STORAGE', `${text}; move this group's store away, so that the member gets the state from the others`, {

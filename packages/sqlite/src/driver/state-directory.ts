@@ -84,6 +84,13 @@ export class StateDirectory {
     this.#savedPath = path
   }
 
+  /** See `LevelHooks.rollBack`. */
+  rollBack(): boolean {
+    if (this.#saved !== this.current) return false
+    this.#saved.rollBack()
+    return true
+  }
+
   pathOf(what: 'checkpoint' | 'received'): string {
     const path = what === 'checkpoint' ? this.#savedPath : this.#incoming
     assert(path !== undefined, 'only an existing file is checked or kept')

@@ -86,7 +86,7 @@ interface SectionReceiver {
   commit(): void
 }
 
-const QUIET: ApplyListener = { opened: () => {}, applied: () => {}, expired: () => {}, restored: () => {} }
+export const QUIET: ApplyListener = { opened: () => {}, applied: () => {}, expired: () => {}, restored: () => {} }
 
 type ApplierEnvironment = Pick<MemberEnvironment, 'machine' | 'groupId' | 'networkId'>
 

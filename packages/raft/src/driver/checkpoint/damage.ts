@@ -6,8 +6,8 @@ import type { GuardedDisk } from './guarded-disk.ts'
 const FOUND =
   "this member's state is damaged, so it is not ready until it has fetched that of another member. If none has a whole copy, restore a backup: %s"
 
-const WHOLE =
-  'a statement has met a malformed state, but the pages of its file are whole, so this member keeps it. If an index is stale, run REINDEX: %s'
+export const STALE_INDEX = "If an index is stale, run REINDEX, or for a search index its command 'rebuild'"
+const WHOLE = `a statement has met a malformed state, but the pages of its file are whole, so this member keeps it. ${STALE_INDEX}: %s`
 /** Time after a check has found no damage in which a failed statement starts no other, ms. A large file takes minutes. */
 const RECHECK_MS = 600_000
 

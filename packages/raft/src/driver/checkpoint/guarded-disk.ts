@@ -84,6 +84,11 @@ export class GuardedDisk {
     this.#guard.hasChanges = false
   }
 
+  /** Returns whether the machine has discarded the changes since its last checkpoint. */
+  rollBack(): boolean {
+    return this.#guarded('returning to its checkpoint', () => this.#machine.levelHooks?.rollBack?.() === true)
+  }
+
   applyRules(version: number, time: AgreedTime): void {
     this.#guard.hasChanges = true
     this.#guarded(`changing to rulesVersion ${version}`, () => synchronous('applyRules', this.#machine.applyRules?.(version, time)))

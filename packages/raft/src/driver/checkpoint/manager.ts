@@ -1,7 +1,6 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
 import { assert, deadline, isBytes } from '@mosaik/core/internal'
 import { DISK } from '../../logic/disk-use.ts'
-import { snapshotSources } from '../../logic/membership/reachability.ts'
 import { isDisputed } from '../../logic/snapshot/dispute.ts'
 import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import { metaOf } from '../../logic/snapshot/snapshot.ts'
@@ -9,17 +8,8 @@ import type { State } from '../../logic/state.ts'
 import type { LineageId } from '../../logic/types.ts'
 import type { AgreedTime } from '../../machine.ts'
 import type { LogStore } from '../../storage/types.ts'
-import { AnnexReceiver, annexSections, NO_ITEMS } from '../../wire/annex.ts'
-import {
-  DAMAGED_PART,
-  decodeNote,
-  encodeNote,
-  type Note,
-  packSection,
-  POLL_PARTS,
-  type TransferHead,
-  unpackSections,
-} from '../../wire/checkpoint.ts'
+import { annexSections, NO_ITEMS } from '../../wire/annex.ts'
+import { DAMAGED_PART, decodeNote, encodeNote, packSection, POLL_PARTS, type TransferHead } from '../../wire/checkpoint.ts'
 import { decodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
 import type { Applier } from '../apply/applier.ts'
 import type { CallLimits } from '../calls/call.ts'
@@ -56,6 +46,7 @@ import { GuardedDisk } from './guarded-disk.ts'
 import type { IncomingTransfer } from './incoming.ts'
 import { type Checkpoint, OutgoingTransfers } from './outgoing.ts'
 import { recoverMember } from './recovery.ts'
+import { loadNote } from './replay.ts'
 import { Repairs } from './repairs.ts'
 
 /** Time after which the leader appends a mark for a change that no checkpoint covers, ms. */
@@ -172,7 +163,7 @@ export class CheckpointManager implements StateKeeper {
   }
 
   installStored(): Promise<[]> {
-    if (this.newest !== undefined) this.#load(decodeNote(this.newest.note))
+    if (this.newest !== undefined) loadNote(this.#context.applier, decodeNote(this.newest.note))
     return Promise.resolve([])
   }
 
@@ -183,15 +174,17 @@ export class CheckpointManager implements StateKeeper {
     if (!life.isRunning || !this.#disk.isOpen || isEmpty)
       throw new MosaikError('ERR_OFFLINE', 'the state is not open yet; await network.ready(), or make a strong query')
     try {
-      return query()
+      const result = query()
+      if (result instanceof Promise) void result.catch(() => {}).then(() => this.#afterQuery())
+      return result
     } finally {
-      const failure = this.#disk.queryFailure
-      if (isDamage(failure)) this.repairs.onQueryDamage(failure as Error)
-      else if (failure !== undefined) {
-        this.#context.env.logger.warn('a query has failed, and this member must apply its latest commands again: %s', failure.message)
-        life.reload('a query has lost the changes since the last checkpoint')
-      }
+      this.#afterQuery()
     }
+  }
+
+  #afterQuery(): void {
+    const failure = this.#disk.queryFailure
+    if (failure !== undefined && this.#context.life.isRunning) this.repairs.onQueryFailure(failure, this.newest)
   }
 
   changeRules(from: number, to: number, timeOf: (version: number) => AgreedTime): void {
@@ -294,7 +287,7 @@ export class CheckpointManager implements StateKeeper {
     }
     this.#expectsData = true
     this.#incoming.begin(
-      { ...listener, purpose: 'catch-up', offered, lineage, peers: () => snapshotSources(state), onFetched },
+      { ...listener, purpose: 'catch-up', offered, lineage, peers: () => this.#differences.sources(state), onFetched },
       this.signal,
     )
   }
@@ -399,18 +392,9 @@ export class CheckpointManager implements StateKeeper {
     this.#next = Promise.withResolvers()
   }
 
-  /** Replaces all of the state that is not the machine's. */
-  #load({ meta, sections, annex }: Note): void {
-    const annexed = new AnnexReceiver()
-    unpackSections(annex, annexed)
-    const receiver = this.#context.applier.receiver(meta.index, annexed.annex())
-    unpackSections(sections, receiver)
-    receiver.commit()
-  }
-
   #install(transfer: IncomingTransfer): void {
     this.#outgoing.close()
-    this.#load(transfer.commit())
+    loadNote(this.#context.applier, transfer.commit())
     this.repairs.onStateReplaced()
     this.#differences.onFetched()
     this.counts.installed++

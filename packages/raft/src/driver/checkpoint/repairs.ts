@@ -11,6 +11,8 @@ import { type Damage, isDamage } from './damage.ts'
 import type { GuardedDisk } from './guarded-disk.ts'
 import type { CheckpointFetcher } from './fetcher.ts'
 import type { IncomingTransfer } from './incoming.ts'
+import type { Checkpoint } from './outgoing.ts'
+import { replayInPlace } from './replay.ts'
 import { RecurringFailures } from './recurring-failures.ts'
 import { StuckEntries } from './stuck-entries.ts'
 
@@ -71,10 +73,24 @@ export class Repairs implements StateRepairs {
     this.#isTainted = false
   }
 
-  onQueryDamage(error: Error): void {
+  /** Handles a machine's `queryFailure`, after which it can apply no command. `newest` is its last checkpoint. */
+  onQueryFailure(error: Error, newest: Checkpoint | undefined): void {
+    const { env, life } = this.#context
+    if (isDamage(error)) this.#parts.damage.onMet(error)
+    else env.logger.warn('a query has failed, and this member must apply its latest commands again: %s', error.message)
+    try {
+      if (this.#replay(newest)) return
+    } catch (failure) {
+      return this.#context.fail(failure as Error)
+    }
+    if (!isDamage(error)) return life.reload('a query has lost the changes since the last checkpoint')
     this.#isTainted = true
-    this.#parts.damage.onMet(error)
     this.#context.wake()
+  }
+
+  #replay(newest: Checkpoint | undefined): boolean {
+    if (newest === undefined || this.watch.hasRejectedAfter(newest.meta.index)) return false
+    return replayInPlace(this.#context, this.#parts.disk, newest)
   }
 
   survives(error: Error): boolean {

@@ -13,13 +13,14 @@ import type { Applier } from '../apply/applier.ts'
 import type { DriverContext } from '../context.ts'
 import type { EntryWatch } from '../state/state-keeper.ts'
 import type { ApplyTrace } from './apply-trace.ts'
+import { STALE_INDEX } from './damage.ts'
 import type { RecurringFailures } from './recurring-failures.ts'
 
 const FILE_PREFIX = 'rejected-'
 const STUCK =
   'the last start ended while it applied the entry of lineage %s, term %d, index %d. If that command or migration never ends or exhausts the heap, stop all members, and start each with MOSAIK_REJECT_ENTRY=%s'
 const REJECTED = 'this member rejects the whole entry %s for good. It may have been acknowledged, so check whether a caller relies on it'
-const MALFORMED = 'every member has met damage at the entry %s, so its call fails. If an index is stale, run REINDEX: %s'
+const MALFORMED = `every member has met damage at the entry %s, so its call fails. ${STALE_INDEX}: %s`
 const APPLIED = 'the checkpoint of %s has passed the entry %s, so this member fetches that state instead of rejecting the entry'
 
 type Context = DriverContext & { readonly applier: Applier; readonly life: { reload(why: string): void } }
@@ -111,6 +112,10 @@ export class StuckEntries implements EntryWatch {
     return this.#suspects.some(isWithin) || this.#rejected.some(isWithin)
   }
 
+  hasRejectedAfter(index: Index): boolean {
+    return this.#rejected.some((name) => name.index > index && this.#isNameAt(name.index, name))
+  }
+
   apply(entry: Entry): Steps<void> | void {
     const { applier, env } = this.#context
     const { index, data } = entry
@@ -188,7 +193,7 @@ export class StuckEntries implements EntryWatch {
   #rejectionAt(index: Index): Error {
     const damage = this.#damageAt(index)
     if (damage === undefined) return new Error(`an operator has rejected the entry at index ${index} with MOSAIK_REJECT_ENTRY`)
-    const message = `the state is malformed on every member, so the entry at index ${index} has changed nothing. If an index is stale, run REINDEX, and otherwise restore a backup`
+    const message = `the state is malformed on every member, so the entry at index ${index} has changed nothing. ${STALE_INDEX}, and otherwise restore a backup`
     return Object.assign(new Error(message), { code: 'EBADMSG', errcode: errcodeOf(damage) })
   }
 

@@ -166,9 +166,16 @@ export class GuardedMachine {
     return this.unguarded.name
   }
 
+  /** See `DiskStateMachine.leaderBreaksTies`. */
+  get leaderBreaksTies(): boolean {
+    return isOnDisk(this.unguarded) && this.unguarded.leaderBreaksTies === true
+  }
+
   /** The end of a message about a state that differs between members. It is empty for a collection. */
   get adviceOnState(): string {
     if (!this.profile.isOwn) return ''
+    if (this.leaderBreaksTies)
+      return ". A write has stored different values on the replicas, so this one sets its file aside, and fetches the leader's"
     return `. This node runs the state machine '${this.name}' with rulesVersion ${this.rulesVersion}; a release may change the form of the state only in apply(), under a higher rulesVersion`
   }
 

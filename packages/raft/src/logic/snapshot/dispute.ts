@@ -11,20 +11,26 @@ export function isDisputed({ leading, rooted }: Readonly<State>): boolean {
 }
 
 /**
- * Handles a mark on which no majority of all voters agrees, and returns whether the group can still get one. Two releases
- * make a third state if one continues from an unconfirmed checkpoint of the other. One follower then starts over. It is
- * the same one at each mark, because two that start over would take the quorum with them.
+ * Handles a mark on which no majority of all voters agrees, and returns whether the group can still get one. One follower then
+ * starts over. It is the same one at each mark, because two that start over would take the quorum with them.
  */
 export function breakTie(s: State, { reports }: Leadership, mark: Index): boolean {
   const followers = s.log.configuration.voters.flatMap(({ peerId }) => {
     const report = reports.get(peerId)
     return report === undefined ? [] : { peerId, ...report }
   })
-  const chosen = followers.find(({ isUnconfirmed }) => isUnconfirmed) ?? (s.isUnconfirmed === true ? followers[0] : undefined)
-  if (chosen === undefined || followers.length < neededVoters(s)) return false
+  const own = s.taken.find(({ index }) => index === mark)?.root
+  const chosen = s.options.leaderBreaksTies === true ? followers.find(({ root }) => root !== own) : unconfirmedOf(s, followers)
+  if (chosen === undefined) return false
   if (s.closing === undefined && missingVoters(s).length === 0 && !s.peers.values().some((peer) => peer.isLeaving))
     s.out.send(chosen.peerId, { type: 'snapshot-report', mark, root: chosen.root }, 'nothing')
   return true
+}
+
+/** Two releases make a third state if one continues from an unconfirmed checkpoint of the other. Returns the follower that ends it. */
+function unconfirmedOf<Follower extends { readonly isUnconfirmed: boolean }>(s: State, followers: Follower[]): Follower | undefined {
+  if (followers.length < neededVoters(s)) return undefined
+  return followers.find(({ isUnconfirmed }) => isUnconfirmed) ?? (s.isUnconfirmed === true ? followers[0] : undefined)
 }
 
 /** Whether this member has left a confirmed state by itself, while the other voters agree and make a quorum. */

@@ -206,6 +206,8 @@ function tallyRoots(s: State, mark: Index, root: string): void {
 export function settleSnapshot(s: State, mark: Index, root: string): void {
   const { adoptsOwnSnapshot = false } = s.options.limits
   if (adoptsOwnSnapshot && root === NO_ROOT) {
+    // Only a leader of release 0.12 or earlier has ended such a group. The next leader breaks the tie.
+    if (s.options.leaderBreaksTies === true) return
     const engines = explainEngines(s)
     const cause =
       engines === undefined

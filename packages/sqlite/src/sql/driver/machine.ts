@@ -29,6 +29,7 @@ export function statementMachine(clock: Clock): DiskStateMachine<SqlCommand, Sql
   return Object.assign(machine, {
     name: MACHINE_NAME,
     needsTimeLevel: true,
+    leaderBreaksTies: true,
     levelHooks: {
       ...(machine.levelHooks as LevelHooks),
       resume: (terms: CommandTerms) => member.follow(terms),
@@ -152,8 +153,9 @@ export class SqlMember {
     await (this.#gathering ??= this.#until(() => !connection.hasTrial, ms).finally(() => (this.#gathering = undefined)))
     const slice = timeSlice(this.#clock)
     if (slice.isOver) await slice.next()
-    // Only the group knows whether another file is current.
-    return this.#state === state && this.use((current) => current === state) ? run() : 'resend'
+    // Only the group knows whether another file is current, and repairs a connection after a failed query.
+    const isUsable = this.#state === state && connection.failures.queryFailure === undefined
+    return isUsable && this.use((current) => current === state) ? run() : 'resend'
   }
 
   async #wait({ writers }: SqlState, writer: Writer): Promise<SqlAnswers['wait']> {
