@@ -114,4 +114,12 @@ export const DATABASE_FAULTS: readonly Fault[] = [
     invariant: 'derived-state',
     seed: 1,
   },
+  {
+    name: 'uncommitted-entry-makes-a-replica-rejoin',
+    file: 'raft/src/logic/lineage/contradiction.ts',
+    find: 'if (index > commit) return term < (log.termAt(commit) as Term)',
+    replacement: 'if (index > log.lastIndex) return false',
+    invariant: 'no-surprises',
+    seed: 2,
+  },
 ]

@@ -28,7 +28,7 @@ const REGRESSIONS: Partial<Record<WorldName, number[]>> = {
 /** A seed of each scenario that the others lack. The campaign plays the seeds of the mutations instead. */
 const SAMPLES: Partial<Record<WorldName, number[]>> = {
   releases: [306, 312, 432, 558, 600, 900, 901], // changes, fleets in both forms, distances, and an imperfect issuer and vendor
-  groups: [271, 285, 306, 5460, 7017, 7041, 7402, 7422, 7501, 9009], // on disk, clients, agreed time, bad days, resizes, and combined
+  groups: [271, 285, 306, 5460, 7017, 7041, 7402, 7422, 7501, 9021], // on disk, clients, agreed time, bad days, resizes, and combined
   collections: [5097], // clients
   database: [3],
   bullmq: [22, 45],
@@ -39,11 +39,12 @@ const SITUATIONS: Partial<Record<WorldName, Record<string, string[]>>> = {
   groups: {
     7402: ['failed migrations', 'damaged states'],
     7413: ['damaged states'],
-    7420: ['failed migrations', 'verdicts of a later leader'],
+    7420: ['failed migrations'],
     7422: ['rejected entries'],
     7462: ['damaged states'],
     7501: ['steps that grow', 'steps that shrink'],
-    9009: ['steps that grow', 'failed migrations', 'answers to clients', 'conflicts that the operator has ended'],
+    9003: ['verdicts of a later leader'],
+    9021: ['steps that grow', 'failed migrations', 'answers to clients', 'conflicts that the operator has ended'],
     10014: ['restores of one volume', 'restores of all volumes', 'lost changes that no other volume had'],
     10040: ['restores of two volumes', 'members that stand apart', 'recoveries that a message has asked for'],
     10060: ['members that stand apart', 'changes on a side that the operator has given up'],

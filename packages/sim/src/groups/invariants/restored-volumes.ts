@@ -9,12 +9,12 @@ import { type Drop, Volumes } from '../world/volumes.ts'
  * Judges each acknowledged change that the group lacks in the end. It must be in a directory that the operator has moved away in a
  * reported conflict, or be lost in one of the three ways that the manual names:
  * - No other volume had it when its own were restored.
- * - It lay beyond the stored commit index of each restarted replica that had it.
+ * - It lay beyond the commit index that each replica with it knew, which after a restart is the stored one.
  * - The restored volumes ran without that replica, and outgrew its log.
  */
 export const restoredVolumes: RegisterInvariant = {
   name: 'restores-undo-nothing',
-  rule: 'a member on disk never gives up entries that it knows to be committed (docs/reference/partitions.md)',
+  rule: 'a member on disk never gives up entries that it knows to be committed (docs/lost-disks.md, volumes from snapshots)',
   watch: (sim, fail) => {
     if (sim.plan.onDisk?.restores !== true) return {}
     const volumes = new Volumes(sim)
@@ -23,7 +23,7 @@ export const restoredVolumes: RegisterInvariant = {
       const drops = volumes.drops.get(id) ?? []
       const wrong = drops.find((drop) => excuseOf(drop) === undefined)
       if (wrong !== undefined)
-        return fail(`${missing}: ${wrong.run.name} knew it as ${wrong.knowledge}, and dropped it at ${(wrong.at / 1000).toFixed(3)}`)
+        return fail(`${missing}: ${wrong.run.name} knew it to be committed, and dropped it at ${(wrong.at / 1000).toFixed(3)}`)
       if (!volumes.undone.has(id) && drops.length === 0) return fail(`${missing}, although no restored volume had it`)
       sim.tally(`lost changes ${drops.map(excuseOf).at(-1) ?? 'that no other volume had'}`)
     }
@@ -43,8 +43,8 @@ export const restoredVolumes: RegisterInvariant = {
   },
 }
 
-function excuseOf({ knowledge, isOutgrown }: Drop): string | undefined {
-  if (knowledge === 'beyond the stored commit index') return 'beyond a stored commit index'
+function excuseOf({ isKnown, isOutgrown }: Drop): string | undefined {
+  if (!isKnown) return 'beyond a known commit index'
   return isOutgrown ? 'of an outgrown log' : undefined
 }
 

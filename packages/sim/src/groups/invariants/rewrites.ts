@@ -8,7 +8,7 @@ import type { MemberRun } from '../world/members-sim.ts'
  */
 export const rewrites: RegisterInvariant = {
   name: 'nobody-stands-apart',
-  rule: 'a member makes its log a lineage of its own only if its group has lost committed entries (docs/protocol/groups.md, conflicts)',
+  rule: 'a member makes its log a lineage of its own only if its group has lost committed entries (docs/protocol/groups.md, elections and replication)',
   watch: (sim, fail) => {
     /** The highest term that has had a leader, for each lineage. */
     const terms = new Map<LineageId, Term>()

@@ -10,22 +10,20 @@ import type { Numbered, SeenEntry } from './oracle.ts'
 const TOGETHER_MS = 2_000
 const COMMANDS = cbor<Numbered>()
 
-/** What a member can know of a change on its volume. */
-export type Knowledge = 'committed' | 'beyond the stored commit index' | 'not yet committed'
-
 /** A member's step that has removed a change from its volume. */
 export interface Drop {
   readonly run: MemberRun
   readonly at: number
-  readonly knowledge: Knowledge
+  /** Whether the member had applied the change, or stored a commit index that covers it. After a restart, only what was stored counts. */
+  readonly isKnown: boolean
   /** Whether a restored volume without the change had outgrown the member's log by then, while that member was away. */
   readonly isOutgrown: boolean
 }
 
 interface Volume {
   readonly machine: MemberMachine
-  /** The ids of the changes in its log and its state. */
-  changes: Map<number, Knowledge>
+  /** The ids of the changes in its log and its state, each with whether the member knows it to be committed. */
+  changes: Map<number, boolean>
   /** The index of the last entry that its log has had. */
   last: Index
   /** Set once it is restored. For each index that its log has reached since, the machines that were away then. */
@@ -53,9 +51,12 @@ export class Volumes {
     return {
       onOpened: (run) => this.#onOpened(run),
       onAppend: (run, entry) => this.#onAppend(run, entry),
+      onCommit: (run, entry) => {
+        for (const id of this.#idsIn(entry)) this.#byRun.get(run)?.changes.set(id, true)
+      },
       onApply: (run, applied) => {
         this.#states.set(run, this.#histories.extend(this.#states.get(run), applied))
-        this.#byRun.get(run)?.changes.set(applied.change.id, 'committed')
+        this.#byRun.get(run)?.changes.set(applied.change.id, true)
       },
       onInstall: (run, state) => {
         this.#states.set(run, this.#histories.of(state))
@@ -89,16 +90,13 @@ export class Volumes {
     this.#byRun.set(run, volume)
     volume.last = log.last.index
     volume.changes = new Map()
-    for (const entry of log.entries) {
-      const knowledge = entry.index <= (state?.commit ?? 0) ? 'committed' : 'beyond the stored commit index'
-      for (const id of this.#idsIn(entry)) volume.changes.set(id, knowledge)
-    }
-    for (const { change } of changesIn(this.#states.get(run))) volume.changes.set(change.id, 'committed')
+    for (const entry of log.entries) for (const id of this.#idsIn(entry)) volume.changes.set(id, entry.index <= (state?.commit ?? 0))
+    for (const { change } of changesIn(this.#states.get(run))) volume.changes.set(change.id, true)
   }
 
   #onAppend(run: MemberRun, entry: SeenEntry): void {
     const volume = this.#byRun.get(run) as Volume
-    for (const id of this.#idsIn(entry)) if (!volume.changes.has(id)) volume.changes.set(id, 'not yet committed')
+    for (const id of this.#idsIn(entry)) if (!volume.changes.has(id)) volume.changes.set(id, false)
     volume.last = entry.index
     volume.growth?.set(
       entry.index,
@@ -121,14 +119,14 @@ export class Volumes {
     const left = new Set(run.asked.log.entries.flatMap((entry) => this.#idsIn(entry)))
     for (const { change } of changesIn(this.#states.get(run))) {
       left.add(change.id)
-      volume.changes.set(change.id, 'committed')
+      volume.changes.set(change.id, true)
     }
-    for (const [id, knowledge] of volume.changes) {
+    for (const [id, isKnown] of volume.changes) {
       if (left.has(id)) continue
       volume.changes.delete(id)
       const outgrew = (other: Volume): boolean =>
         other !== volume && other.growth?.get(volume.last + 1)?.includes(volume.machine) === true && !other.changes.has(id)
-      const drop = { run, at: this.#sim.now, knowledge, isOutgrown: this.#byDisk.values().some(outgrew) }
+      const drop = { run, at: this.#sim.now, isKnown, isOutgrown: this.#byDisk.values().some(outgrew) }
       this.drops.set(id, [...(this.drops.get(id) ?? []), drop])
     }
   }
