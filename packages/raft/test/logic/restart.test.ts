@@ -8,13 +8,14 @@ const earlier = History.founded('the log', 'ABC').commands(2)
 const later = earlier.commands(3)
 
 /** Returns when `A` begins an election, if `B` grants each of its pre-votes, and `C` has a later log and stays silent. */
-function campaignTime({ hello, setup, before = () => {} } = {}) {
+function campaignTime({ hello, setup, before = () => {}, goneAt } = {}) {
   const [a, b, c] = [new LoneMember('A', earlier, setup), new LoneMember('B', earlier), new LoneMember('C', later)]
   a.hears(b).hears(c, hello)
   b.hears(a)
   before(a, c)
   while (a.state.role !== 'candidate' && a.state.now < 10 * electionTimeout) {
     const asked = a.sent('vote', b)
+    if (a.state.now === goneAt) a.step({ type: 'bond-down', peerId: 'C' })
     a.tick(heartbeatInterval)
     if (a.sent('vote', b) === asked) continue
     b.receive(a, a.sent('vote', b))
@@ -26,6 +27,11 @@ function campaignTime({ hello, setup, before = () => {} } = {}) {
 describe('a restarted member', () => {
   test('lets a voter with a later log go first for three election timeouts', () => {
     expect(campaignTime()).toBe(3 * electionTimeout)
+  })
+
+  test('stops waiting when that voter is gone', () => {
+    const goneAt = electionTimeout + electionJitter
+    expect(campaignTime({ goneAt })).toBe(goneAt + heartbeatInterval)
   })
 
   const envelope = { lineage: earlier.id, term: 1, incarnation: '1' }

@@ -16,11 +16,10 @@ function hasJustRestarted({ options, commit, commitAtStart }: State): boolean {
   return options.durable && commit === commitAtStart
 }
 
-/** Returns how much longer this member leaves the campaign to a voter with a later log, ms. */
-export function waitForLaterLog(s: State): number {
-  if (!hasJustRestarted(s)) return 0
-  const connected = [...s.peers.values()].filter((peer) => mayGoFirst(s, peer)).map(({ since }) => since)
-  return Math.max(0, Math.max(...connected) + LATER_LOG_TIMEOUTS * s.options.timing.electionTimeout - s.now)
+/** Whether this member leaves the campaign to a voter with a later log. */
+export function awaitsLaterLog(s: State): boolean {
+  const wait = LATER_LOG_TIMEOUTS * s.options.timing.electionTimeout
+  return hasJustRestarted(s) && s.peers.values().some((peer) => s.now - peer.since < wait && mayGoFirst(s, peer))
 }
 
 function mayGoFirst({ lineage, log }: State, { id, isLeaving, mayVote, introduction: hello }: Peer): boolean {
