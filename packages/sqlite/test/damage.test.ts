@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { groupKey, readGroupState } from '@mosaik/raft'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { startCluster } from './cluster.ts'
 import { contents, manyRows, opened, saved, sqlMachine, temporary } from './support.ts'
 
@@ -204,10 +204,20 @@ describe('a read of a stale index', { tags: ['slow'] }, () => {
   it('does not apply a rejected entry after all', async () => {
     const cluster = await stale()
     const [member] = cluster.members
+    const apply = vi.spyOn(member.machine, 'apply')
+    await cluster.pass('3s')
+    // The read comes between the rejection and the checkpoint that follows it.
+    let read
+    const digest = member.machine.digest
+    vi.spyOn(member.machine, 'digest').mockImplementation(() => {
+      if (read === undefined) apply.mockClear()
+      read ??= member.group.query(READ, { consistency: 'weak' }).catch((error) => error)
+      return digest()
+    })
     await expect(cluster.write(member, 'INSERT INTO t VALUES (1); DELETE FROM users WHERE id = 7')).rejects.toThrow('malformed')
-    await expect(member.group.query(READ, { consistency: 'weak' })).rejects.toThrow('malformed')
     await expectRows(cluster, [])
-    expect(cluster.logged.join()).not.toContain('state is damaged,')
+    expect((await read).message).toContain('malformed')
+    expect(apply).not.toHaveBeenCalled()
   })
 })
 

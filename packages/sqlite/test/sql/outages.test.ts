@@ -113,7 +113,7 @@ describe('a search in a stale index', () => {
       expect(logged.filter((line) => !line.includes('the pages of its file are whole'))).toEqual([])
     }))
 
-  it("leaves its own transaction and another caller's intact", () =>
+  it.for([false, true])("leaves its own transaction and another caller's intact (with a tried write: %s)", (isTried) =>
     withPods(async ({ start, wait }) => {
       const [{ sql, network }] = await start()
       await sql.executeMultiple(STALE)
@@ -122,11 +122,15 @@ describe('a search in a stale index', () => {
       await transaction.execute(
         'WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 20000) INSERT INTO orders (id) SELECT i FROM n',
       )
-      const others = await Promise.all([SEARCH, SEARCH].map((one) => codeOf(sql.execute(one))))
-      await expect(transaction.execute(SEARCH)).rejects.toThrow('malformed')
+      // Both calls wait for the transaction's trial, and then run one after the other.
+      const search = codeOf(sql.execute(SEARCH))
+      const tried = isTried ? codeOf(sql.execute('INSERT INTO posts SELECT NULL, a.body FROM posts AS a JOIN posts AS b')) : 'ok'
+      expect(await search).toBe('SQLITE_CORRUPT')
       await transaction.execute(ORDER)
+      await expect(transaction.execute(SEARCH)).rejects.toThrow('malformed')
       await transaction.commit()
-      expect([others.includes('ok'), network.isReady]).toEqual([false, true])
+      expect([await tried, network.isReady]).toEqual(['ok', true])
       expect(await column(sql, 'SELECT count(*) FROM orders')).toEqual([20_001])
-    }))
+    }),
+  )
 })
