@@ -4,6 +4,7 @@ import type { GuardedMachine } from '../driver/machine/guarded-machine.ts'
 import type { FeedSink } from '../link/feed.ts'
 import type { Index } from '../logic/types.ts'
 import type { CallOptions, GroupConditions, GroupEvent, GroupStatus, RemoteGroup } from '../types.ts'
+import type { ReadTerms } from './client-reads.ts'
 import type { GroupClient } from './client.ts'
 
 /** The end of a `machineFeed`, which has no changes. */
@@ -29,6 +30,8 @@ export class RemoteGroupHandle implements RemoteGroup<unknown, unknown, unknown,
   readonly when: GroupConditions
   readonly #client: GroupClient
   readonly #machine: GuardedMachine
+  /** Number of pending queries that are never repeated. */
+  #unrepeatable = 0
 
   constructor(client: GroupClient, machine: GuardedMachine) {
     this.id = client.id
@@ -64,8 +67,19 @@ export class RemoteGroupHandle implements RemoteGroup<unknown, unknown, unknown,
         `the query has ${question.length} bytes, and a client sends at most ${MAX_MESSAGE_BYTES}; split it`,
       )
     const terms = { mayBlock: this.#machine.mayBlock(query), neverRepeats: this.#machine.neverRepeats(query) }
-    const [index, result] = (await this.#client.ask(question, options, terms)) as [Index, Uint8Array]
+    const answer = terms.neverRepeats ? this.#askOnce(question, options, terms) : this.#client.ask(question, options, terms)
+    const [index, result] = (await answer) as [Index, Uint8Array]
     return { result: this.#machine.results.decode(result), index }
+  }
+
+  /**
+   * An empty read goes first, and moves on from a replica that was dead before the call. But it stays with a silent replica that
+   * an earlier such query may have blocked, so that a burst of them does not block the next replica too.
+   */
+  async #askOnce(question: Uint8Array, options: CallOptions | undefined, terms: ReadTerms): Promise<unknown> {
+    await this.#client.ask(null, options, { mayBlock: this.#unrepeatable > 0 })
+    this.#unrepeatable++
+    return await this.#client.ask(question, options, terms).finally(() => this.#unrepeatable--)
   }
 
   status(): GroupStatus {

@@ -54,11 +54,19 @@ export function replaceLastWord(sql: string, clause: RegExp, word: string, scann
 export const withoutRollbacks = (sql: string, traits?: Traits): string =>
   replaceLastWord(sql, ROLLBACK_CLAUSE, 'ABORT', withoutParameters(sql, traits))
 
-/** Replaces `CURRENT_TIMESTAMP` and its siblings by subqueries with the same values, which SQLite evaluates once. */
+/**
+ * Replaces `CURRENT_TIMESTAMP` and its siblings by subqueries with the same values, which SQLite evaluates once. `CASE` can only
+ * begin an expression, so the result does not compile if such a word is a name.
+ */
 export function withCurrentTimeOnce(query: string): string {
+  // The word also names the column of a subquery, to which these can refer.
+  if (/\bNATURAL\b|["'`[]current_(?:time|date)/i.test(query)) return query
   return [
     ...masked(withoutParameters(query)).matchAll(/(?<![\w$\x80-\uffff])CURRENT_(?:TIMESTAMP|TIME|DATE)(?![\w$\x80-\uffff])/gi),
-  ].reduceRight((text, { 0: word, index }) => `${text.slice(0, index)}(SELECT ${word})${text.slice(index + word.length)}`, query)
+  ].reduceRight(
+    (text, { 0: word, index }) => `${text.slice(0, index)}CASE WHEN 1 THEN (SELECT ${word}) END${text.slice(index + word.length)}`,
+    query,
+  )
 }
 
 export const hasAutoincrement = (sql: string): boolean => /\bAUTOINCREMENT\b/i.test(masked(sql))

@@ -43,7 +43,7 @@ it('lasts until = ON or close(), and shows in the pragma', async () => {
   const sql = await withKeysOff()
   await sql.executeMultiple(`BEGIN; ${ON}; COMMIT`)
   await sql.executeMultiple(`${ON}; ${OFF}`)
-  await sql.migrate([ON])
+  await sql.migrate([ON, OFF])
   expect(await setting(sql)).toEqual([0, 0])
   await sql.executeMultiple(`${ORPHAN}; ${ON}`)
   await sql.executeMultiple(`${OFF}; ${ORPHAN}`)
@@ -132,3 +132,18 @@ it('leaves the keys of other clients on, commits no reads, and warns once after 
     expect(warnings()).toBe(2)
   }),
 )
+
+it.each([
+  [['SELECT 1', 'PRAGMA foreign_keys = ON'], 1],
+  [['PRAGMA foreign_keys = OFF; CREATE TABLE added (v); PRAGMA foreign_keys = ON'], 1],
+  [['PRAGMA foreign_keys = ON', 'PRAGMA foreign_keys = OFF'], 0],
+  [['BEGIN; PRAGMA foreign_keys = ON; COMMIT'], 0],
+  [['CREATE TABLE added (v)'], 0],
+])('after the migration %j, the keys that were off are %d, as after a script', async (statements, expected) => {
+  for (const run of [(sql) => sql.migrate(statements), (sql) => sql.executeMultiple(statements.join(';'))]) {
+    const sql = openTestSql()
+    await sql.execute('PRAGMA foreign_keys = OFF')
+    await run(sql)
+    expect(await column(sql, 'PRAGMA foreign_keys')).toEqual([expected])
+  }
+})

@@ -91,3 +91,37 @@ it('the backup of a group at level 5 is never corrected again', async () => {
     { restore: { from } },
   )
 })
+
+const raising = (call) => `CREATE TRIGGER sane BEFORE INSERT ON logins WHEN new."id" < 0 BEGIN SELECT ${call}; END`
+
+it.each([
+  ['execute', (sql, text) => sql.execute(text)],
+  ['a batch', (sql, text) => sql.batch([text])],
+  ['a script', (sql, text) => sql.executeMultiple(`SELECT 1; ${text};`)],
+  ['a migration', (sql, text) => sql.migrate([text])],
+  ['a transaction', (sql, text) => sql.transaction().then((tx) => tx.executeMultiple(text).then(() => tx.commit()))],
+])('the message of RAISE may be in double quotes in %s', async (_, create) => {
+  for (const [call, message] of [
+    ['RAISE(ABORT, "id")', 'id'],
+    [`raise /* why */ ( fail ,\n"it's ""$&""; END" )`, `it's "$&"; END`],
+    ['RAISE(ROLLBACK,"first") WHERE 0; SELECT RAISE(ABORT, "second")', 'second'],
+    [`RAISE(ABORT, 'RAISE(FAIL, "kept")')`, 'RAISE(FAIL, "kept")'],
+    [`RAISE(ABORT, "word" || '!') FROM (SELECT 'a name' AS word)`, 'a name!'],
+  ]) {
+    const sql = openTestSql()
+    await sql.executeMultiple(TABLES)
+    await create(sql, raising(call))
+    await sql.execute(LOGIN)
+    await expect(sql.execute('INSERT INTO logins VALUES (-1)')).rejects.toThrow(`SQLITE_CONSTRAINT: ${message}`)
+  }
+})
+
+it('an imported trigger may have such a message too', () =>
+  withPods(
+    async ({ add }) => {
+      const { sql } = await add('a', ALONE)
+      await sql.execute(LOGIN)
+      await expect(sql.execute('INSERT INTO logins VALUES (-1)')).rejects.toThrow('SQLITE_CONSTRAINT: no')
+    },
+    imported(`${TABLES}; ${raising('RAISE(ABORT, "no")')}`),
+  ))

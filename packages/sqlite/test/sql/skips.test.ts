@@ -71,3 +71,42 @@ it('knows within a second what a busy client had read a minute ago', () => {
   for (let now = 1; now <= 200_000; now++) basis.onSeen(now, now)
   expect(basis.settledAt(200_000)).toSatisfy((index) => index >= 139_000 && index < 140_000)
 })
+
+const ENSURE = [
+  'PRAGMA foreign_keys = ON; CREATE TABLE IF NOT EXISTS u (v); create /* for reports */ unique index if not exists i ON u (v)',
+  'CREATE TRIGGER IF NOT EXISTS r AFTER INSERT ON u BEGIN INSERT INTO t VALUES (1); END',
+]
+
+it('runs a repeated migration that only creates what is missing, and fails no other migration for it', () =>
+  onTwo(async (a, x, wait) => {
+    await a.migrate(ENSURE)
+    await rows(x)
+    await wait(65_000)
+    await a.execute('DROP TABLE u')
+    await rows(a)
+    for (let i = 0; i < 2; i++) expect(await x.migrate(ENSURE)).toHaveLength(2)
+    await a.migrate(['INSERT INTO u VALUES (1)'])
+    expect(await rows(x)).toBe(1)
+  }))
+
+it('a client continues from such a repetition with its next migration', () =>
+  onTwo(async (a, x, wait) => {
+    await a.migrate(ENSURE)
+    await rows(x)
+    await wait(65_000)
+    await x.migrate(ENSURE)
+    await x.migrate(SEED)
+    expect(await rows(x)).toBe(1)
+  }))
+
+it('a repetition that also writes rows fails, with advice that works for a client that has just read', () =>
+  onTwo(async (a, x, wait) => {
+    await a.migrate([...ENSURE, ...SEED])
+    await rows(x)
+    await wait(65_000)
+    await rows(x)
+    await expect(x.migrate([...ENSURE, ...SEED])).rejects.toThrow('read the database after this error, and then repeat the call')
+    await rows(x)
+    await x.migrate([...ENSURE, ...SEED])
+    expect(await rows(x)).toBe(2)
+  }))

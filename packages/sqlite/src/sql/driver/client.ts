@@ -11,13 +11,14 @@ import { canRunAway } from '../logic/runaways.ts'
 import { checkSelfContained, isRead, NO_STATEMENT, parseInputs } from './statements.ts'
 import { MAX_PLACES } from '../logic/writers.ts'
 import type { SqlArguments, SqlClient, SqlMode, SqlResultSet, SqlStatement, SqlTransaction } from '../types.ts'
-import { type Outcome, POLL_MS, type SqlCommand, type SqlReply, type Statement, type Writer } from '../wire/messages.ts'
+import { type CommandOf, type Outcome, POLL_MS, type SqlReply, type Statement, type Writer } from '../wire/messages.ts'
 import { checkedList, checkedMode, SqlCalls } from './calls.ts'
 import { migrateOnce } from './migrate-once.ts'
 import { rehearse } from './rehearsal.ts'
 import { OpenTransaction } from './transaction.ts'
 import { translate } from './translation.ts'
 import { MAX_WAIT_MS, Turns } from './turns.ts'
+import { WriteOrder } from './write-order.ts'
 
 /** Time for which a disposed client waits until it has left the queue, ms. */
 const LEAVE_MS = 1_000
@@ -65,6 +66,7 @@ export class SqlHandle implements SqlClient {
   readonly #group: () => SqlClient['group']
   readonly #calls: SqlCalls
   readonly #turns: Turns
+  readonly #order: WriteOrder
   readonly #origin: Origin
   #siblings: Siblings | undefined
   readonly #keys = new KeySetting()
@@ -75,6 +77,7 @@ export class SqlHandle implements SqlClient {
     this.#group = group
     this.#calls = calls
     this.#turns = origin.turns ?? new Turns(calls)
+    this.#order = new WriteOrder(calls.endpoint.clock)
     this.#origin = origin
   }
 
@@ -125,10 +128,16 @@ export class SqlHandle implements SqlClient {
     const calls = this.#calls
     const scripts = parseInputs(checkedList(inputs), 'script')
     const statements = calls.stamped(scripts.flat()).map(withoutJournalTime)
-    const send = async (since: number | null): Promise<Outcome> =>
-      (await this.#inTurn((writer) => ['migrate', writer, statements, since])).reply as Outcome
+    if (this.#keys.areOff && endsWithKeysOn(statements)) this.#keys.switchOn()
+    const open = this.#open
+    const send = async (commandOf: CommandOf): Promise<Outcome> => {
+      if (open !== this.#open) throw clientClosed()
+      return (await this.#inTurn(commandOf)).reply as Outcome
+    }
     // The basis of the shared calls comes from the reads of other siblings, so a sibling's migration has none.
-    const outcome = await (this.#origin.turns === undefined ? migrateOnce(calls, statements, send) : send(null))
+    const outcome = await (this.#origin.turns === undefined
+      ? migrateOnce(calls, statements, send)
+      : send((writer) => ['migrate', writer, statements, null]))
     throwIfFailed(outcome, statements, 'migration')
     let last = -1
     const results = scripts.map(({ length }) => outcome.results[(last += length)] ?? emptyResult())
@@ -150,6 +159,7 @@ export class SqlHandle implements SqlClient {
     for (const transaction of this.#open ?? []) transaction.close()
     this.#open = undefined
     this.#keys.switchOn()
+    this.#order.failAll(clientClosed())
     this.#turns.endAll(clientClosed())
   }
 
@@ -190,8 +200,9 @@ export class SqlHandle implements SqlClient {
     if (areKeysOff) this.#warnOfKeys()
     if (areKeysOff && type === 'script' && endsWithKeysOn(statements)) this.#keys.switchOn()
     const write = translate(calls, statements, 'command', areKeysOff)
-    const refusal = type === 'write' && statements.some(canRunAway) ? await this.#rehearse(write.statements) : undefined
-    const reply = refusal ?? (await this.#inTurn((writer) => [type, writer, write.statements])).reply
+    const commandOf: CommandOf = (writer) => [type, writer, write.statements]
+    const isTried = type === 'write' && statements.some(canRunAway)
+    const reply = isTried ? await this.#afterRehearsal(commandOf, write.statements) : (await this.#inTurn(commandOf)).reply
     return typeof reply === 'string' ? reply : write.restore(reply)
   }
 
@@ -208,11 +219,9 @@ export class SqlHandle implements SqlClient {
     if (this.#keys.isWarningDue(clock.monotonic())) logger.warn(KEYS_STILL_OFF)
   }
 
-  async #rehearse(statements: readonly Statement[]): Promise<Outcome | undefined> {
-    const open = this.#open
-    const refusal = await rehearse(this.#calls, statements)
-    if (refusal === undefined && open !== this.#open) throw clientClosed()
-    return refusal
+  #afterRehearsal(commandOf: CommandOf, statements: readonly Statement[]): Promise<SqlReply> {
+    const send = async (since: number): Promise<SqlReply> => (await this.#serve(commandOf, since)).reply
+    return this.#order.hold(send, () => rehearse(this.#calls, statements))
   }
 
   async #begin(mode: SqlMode, areKeysOff: boolean): Promise<OpenTransaction> {
@@ -228,21 +237,25 @@ export class SqlHandle implements SqlClient {
     throw clientClosed()
   }
 
-  async #inTurn(commandOf: (writer: Writer) => SqlCommand): Promise<Served> {
-    const served = await this.#waitForTurn(commandOf)
+  #inTurn(commandOf: CommandOf): Promise<Served> {
+    if (this.#order.isHolding) return this.#order.hold((since) => this.#serve(commandOf, since))
+    return this.#serve(commandOf, this.#calls.endpoint.clock.monotonic())
+  }
+
+  async #serve(commandOf: CommandOf, since: number): Promise<Served> {
+    const served = await this.#waitForTurn(commandOf, since)
     if (served.reply !== 'crowded') return served
     this.#turns.onCrowded()
     throw new SqlError(RESULT_CODES.BUSY, CROWDED)
   }
 
   /** Sends a writer's command until it is its turn. The writer gives up its place if that fails. */
-  async #waitForTurn(commandOf: (writer: Writer) => SqlCommand): Promise<Served> {
+  async #waitForTurn(commandOf: CommandOf, since: number): Promise<Served> {
     const calls = this.#calls
     const { clock } = calls.endpoint
     const open = this.#open
     const enclosing = ENCLOSING.getStore()?.transaction
     const isEnclosed = enclosing !== undefined && open?.has(enclosing) === true
-    const since = clock.monotonic()
     const batch = this.#turns.nextBatch()
     if (batch !== undefined) await batch
     if (open !== this.#open) throw clientClosed()

@@ -1,5 +1,6 @@
 /** Remembers the statements of recent texts, because an ORM sends the same few texts thousands of times. */
 import { parameterNames, splitStatements } from '../../logic/sql-text.ts'
+import { withRaisedStrings } from './raised-strings.ts'
 
 /** Number of texts that the process remembers, and the length of the longest. Any other text is scanned at each call. */
 const MAX_TEXTS = 256
@@ -28,5 +29,5 @@ export function statementsIn(text: string): readonly ScannedStatement[] {
 }
 
 function scan(text: string): ScannedStatement[] {
-  return splitStatements(text.toWellFormed()).map((sql) => ({ sql, names: parameterNames(sql) }))
+  return splitStatements(text.toWellFormed()).map((sql) => ({ sql: withRaisedStrings(sql), names: parameterNames(sql) }))
 }

@@ -43,6 +43,8 @@ export type SqlCommand =
   | readonly [type: 'begin' | 'leave', writer: Writer]
   | readonly [type: 'beat', writer: Writer, hasWorked: boolean]
   | readonly [type: 'evict', writer: Writer, beats: number]
+/** Builds a command. A writer that has lost its place sends the command again under a new name. */
+export type CommandOf = (writer: Writer) => SqlCommand
 export type SqlReply = Outcome | 'done' | 'queued' | 'crowded' | 'lost' | 'large' | 'early'
 
 /** `after` is the seed of the transaction's last write. `earlier` has all its writes, unless the member may still have them. */
