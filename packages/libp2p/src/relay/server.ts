@@ -1,5 +1,6 @@
 import { circuitRelayServer } from '@libp2p/circuit-relay-v2'
 import { type Connection, type PeerId as Libp2pPeerId, start, stop, type Stream } from '@libp2p/interface'
+import { messageStreamToDuplex } from '@libp2p/utils'
 import type { PeerId } from '@mosaik/core'
 import { componentsOf, type ServiceHost, withOverrides } from '../host.ts'
 import { MAX_RELAYED } from './transport.ts'
@@ -61,6 +62,7 @@ export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS
   const slots = createSlots(limits.slots)
   Object.assign(server, { reservationStore: slots })
   limitConnections(server as unknown as StopDialer, host, limits.connections)
+  readSourcesOnce(server as unknown as Connector)
   await start(server)
   const remove = host.onLost((peer) => slots.removeReservation(peer))
   return {
@@ -68,6 +70,26 @@ export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS
       remove()
       await stop(server)
     },
+  }
+}
+
+/** The method with which libp2p's relay server handles a request for a relayed connection. It joins the unwrapped stream to the destination. */
+interface Connector {
+  handleConnect(hop: { readonly stream: { unwrap(): unknown } }, ...rest: unknown[]): Promise<void>
+}
+
+/**
+ * Keeps the relay from holding every byte that a dialling side sends. libp2p calls `pipe(source, destination, source)`, which gives
+ * each mention of a stream its own queue, and never reads the second. It uses a duplex as it is.
+ */
+function readSourcesOnce(server: Connector): void {
+  const connect = server.handleConnect.bind(server)
+  server.handleConnect = (hop, ...rest) => {
+    const unwrap = (): unknown => {
+      const source = hop.stream.unwrap() as Stream
+      return { ...messageStreamToDuplex(source), abort: (error: Error) => source.abort(error) }
+    }
+    return connect({ ...hop, stream: withOverrides(hop.stream, { unwrap }) }, ...rest)
   }
 }
 

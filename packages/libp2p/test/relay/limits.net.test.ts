@@ -1,10 +1,10 @@
-import { circuitRelayTransport } from '@libp2p/circuit-relay-v2'
+import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { identify } from '@libp2p/identify'
 import { silentLogger } from '@mosaik/core'
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, expect, test } from 'vitest'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
-import type { ServiceHost } from '../../src/host.ts'
+import { componentsOf, type ServiceHost } from '../../src/host.ts'
 import { createNode } from '../../src/node.ts'
 import { resolveOptions } from '../../src/options.ts'
 import { createRelayClient, type RelayClient } from '../../src/relay/client.ts'
@@ -39,6 +39,29 @@ function takeSlot(host: ServiceHost, relay: string): RelayClient {
   cleanups.push(client.close)
   return client
 }
+
+async function libp2pRelay(host: ServiceHost): Promise<{ close(): Promise<void> }> {
+  const server = circuitRelayServer({ reservations: { applyDefaultLimit: false } })(componentsOf(host.libp2p))
+  await server.start()
+  return { close: () => server.stop() }
+}
+
+// Each listener fills a queue, and the relay reads only one queue for each stream.
+test.for([
+  ["Mosaik's relay queues the bytes of a dialling side once", createRelayServer, 1],
+  ["libp2p's relay queues them twice; delete readSourcesOnce when this fails", libp2pRelay, 2],
+])('%s', async ([, serve, queues]) => {
+  const server = await start()
+  cleanups.push((await serve(server)).close)
+  const relay = server.addresses.value[0] as string
+  const holder = await start()
+  const signal = AbortSignal.timeout(10_000 * TIME_FACTOR)
+  await takeSlot(holder, relay).held.until((held) => held.size === 1, { signal })
+  const caller = await start()
+  await caller.libp2p.dial(multiaddr(`${relay}/p2p-circuit/p2p/${holder.id}`), { signal })
+  const hops = server.libp2p.getConnections(caller.libp2p.peerId).flatMap(({ streams }) => streams)
+  expect(hops.filter(({ protocol }) => protocol === HOP_PROTOCOL).map((hop) => hop.listenerCount('message'))).toEqual([queues])
+})
 
 test('one node has more than 64 connections through one relay, whose limit holds for simultaneous dials', async () => {
   const { relay, holder } = await relayed({ slots: 1, connections: 70 })
