@@ -103,3 +103,49 @@ test('a consumer whose definition differs says so', () =>
     expect([one.warnings, two.warnings]).toEqual([[], [expect.stringContaining('give both nodes the same definition')]])
     await consumer.close()
   }))
+
+const Blobs = defineStream('blobs', Bytes)
+
+test.for([61, 64, 67])('disconnect: a sole consumer stays for %d s on a slow link, and 10 s beyond its last confirmation', (seconds) =>
+  scenario(async ({ world, a, b }) => {
+    const producer = a.streams.produce(Blobs, { bufferSize: 4 })
+    const { got } = collect(b.streams.consume(Blobs))
+    await producer.when.subscribed()
+    world.sim.shapePath(a.endpoint, b.endpoint, { bandwidth: 10_000 })
+    const [channel] = producer.consumers
+    void (async () => {
+      for (;;) await producer.send(new Uint8Array(10_000))
+    })().catch(() => {})
+    await world.pass(`${seconds}s`)
+    expect([got.length > seconds / 2, producer.stats.dropped]).toEqual([true, 0])
+
+    world.sim.pause(b.endpoint)
+    const began = world.sim.now
+    while (producer.consumers.includes(channel)) await world.pass('100ms')
+    // A confirmation comes about once in two seconds.
+    expect(world.sim.now - began).toBeGreaterThan(7_000)
+    expect(world.sim.now - began).toBeLessThan(10_500)
+  }),
+)
+
+test.for([
+  ['reads slowly', false, 'read faster'],
+  ['has a slow link', true, 'check the link'],
+])('a consumer that %s is told what would help', ([, isLinkSlow, remedy]) =>
+  scenario(async ({ world, a, b }) => {
+    const { logger, warnings } = listener()
+    const far = await world.node({ logger })
+    const producer = a.streams.produce(Blobs, { bufferSize: 4 })
+    collect(b.streams.consume(Blobs))
+    const consumer = far.streams.consume(Blobs, { bufferSize: 64 })
+    await producer.when.subscribed({ minimumOf: 2 })
+    if (isLinkSlow) {
+      world.sim.shapePath(a.endpoint, far.endpoint, { bandwidth: 100_000 })
+      collect(consumer)
+    }
+    for (let i = 0; i < 200; i++) await producer.send(new Uint8Array(10_000))
+    await world.pass('30s')
+    expect(warnings.join()).toContain('was cut off by')
+    expect(warnings).toEqual(warnings.map(() => expect.stringContaining(remedy)))
+  }),
+)

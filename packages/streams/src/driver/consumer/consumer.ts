@@ -33,7 +33,9 @@ export interface ConsumerParts {
   readonly onClose: () => void
 }
 
-const REMEDY = "read faster, raise bufferSize, or set lagging: 'wait' on the producer"
+const READS_SLOWLY = "it reads slower than they are sent; read faster, raise bufferSize, or set lagging: 'wait' on the producer"
+const RECEIVES_SLOWLY =
+  "they arrive slower than they are sent; check the link and this process's event loop, send less, or set lagging: 'wait' on the producer"
 /** The cause and remedy of missed items whose producer waits for slow consumers. */
 const AWAY = `it was disconnected for more than ${KEEP_MS / 1_000} s, or its subscription has ended; use a Topic if none may be lost`
 /** Minimum interval between two warnings about invalid items, in ms. */
@@ -267,8 +269,12 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
       this.#name,
       this.#dropped,
       peerId,
-      this.#upstreams.get(peerId)?.lagging === 'wait' ? AWAY : `it was disconnected, or reads slower than they are sent; ${REMEDY}`,
+      this.#upstreams.get(peerId)?.lagging === 'wait' ? AWAY : `it was disconnected, or ${this.#slownessAt(peerId)}`,
     )
+  }
+
+  #slownessAt(producer: PeerId): string {
+    return this.#upstreams.get(producer)?.hasBacklogged === false ? RECEIVES_SLOWLY : READS_SLOWLY
   }
 
   onFault({ code, detail, name }: CloseReason, peerId: PeerId): void {
@@ -286,10 +292,10 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     const { logger } = this.context
     if (isSlow)
       logger.warn(
-        'the consumer of %s was cut off by producer %s for reading too slowly, and misses items until it reconnects; %s',
+        'the consumer of %s was cut off by producer %s, and misses items until it reconnects: %s',
         this.#name,
         peerId,
-        REMEDY,
+        this.#slownessAt(peerId),
       )
     else
       logger.warn(

@@ -83,6 +83,8 @@ export class Upstream implements Subscriber {
   #synced = false
   /** Whether the previous subscription ended because the connection was lost, and not by the producer's decision. */
   #lost = false
+  /** Whether the queue has ever been half full. If not, the program reads as fast as the items arrive. */
+  hasBacklogged = false
   /** Whether the previous subscription ended with the close reason `TooSlow`. */
   #slow = false
   /** Whether the producer's last answer was a refusal. */
@@ -210,6 +212,7 @@ export class Upstream implements Subscriber {
   count(bytes: number): void {
     this.#queued += 1
     this.#queuedBytes += bytes
+    this.hasBacklogged ||= 2 * this.#queued >= this.bufferSize || 2 * this.#queuedBytes >= WINDOW_BYTES
     const channel = this.channel
     // The channel can be gone here, because the application's codec may have closed the consumer while it decoded the
     // item.

@@ -93,6 +93,8 @@ export class Downstream implements Countable {
   cancelExpiry: () => void = () => {}
   /** The consumer's round-trip time when the `require` rules were last checked. */
   seenRtt: number | undefined
+  /** Monotonic time at which the consumer node last confirmed a new item. */
+  confirmedAt: number = -Infinity
   readonly #host: DownstreamHost
   readonly #metrics: ProducerMetrics
   readonly #logger: Logger
@@ -380,7 +382,9 @@ export class Downstream implements Countable {
 
   #confirm(received: number): void {
     this.#backlog.confirm(received)
-    if (received > this.#delivered.value) this.#delivered.set(received)
+    if (received <= this.#delivered.value) return
+    this.confirmedAt = this.#context.clock.monotonic()
+    this.#delivered.set(received)
   }
 
   #onCredit(credit: Credit): void {

@@ -6,7 +6,7 @@ import type { Downstream } from './downstream.ts'
 import type { LossReport } from './loss-report.ts'
 import type { MissedItems } from './missed-items.ts'
 
-/** With `lagging: 'disconnect'`, consumers that block a `send` for this many ms are disconnected. */
+/** With `lagging: 'disconnect'`, consumers that block a `send` for this many ms, and confirm no item, are disconnected. */
 const STALL_MS = 10_000
 
 /** Maximum number of sends that may be waiting for consumers or for queue space. Further sends are rejected. */
@@ -252,12 +252,12 @@ export class Fanout {
    * Starts or stops the timer that keeps stalled consumers from blocking the producer forever.
    *
    * The timer runs while a send is waiting for queue space, and only with `lagging: 'disconnect'`. After `STALL_MS`, it
-   * disconnects the consumers whose full queues block the send.
+   * disconnects the consumers whose full queues block the send, unless they still confirm items. A slow link frees room only in lumps.
    */
-  #watchStall(): void {
+  #watchStall(ms: number = STALL_MS): void {
     const blocked = this.#options.lagging === 'disconnect' && this.#waiting.size > 0 && this.#options.isOnline()
     if (!blocked) return this.#stopStall()
-    this.#cancelStall ??= this.#options.clock.after(STALL_MS, () => {
+    this.#cancelStall ??= this.#options.clock.after(ms, () => {
       this.#cancelStall = undefined
       this.#cutStalled()
     })
@@ -269,15 +269,17 @@ export class Fanout {
   }
 
   #cutStalled(): void {
-    for (const { datum } of this.#waiting) {
-      const stalled = this.#downstreams.filter((downstream) => !downstream.hasRoom && (downstream.matches?.(datum) ?? true))
-      const reason = {
-        ...StreamCloseReasons.TooSlow,
-        detail: `the queue for this consumer stayed full for ${STALL_MS / 1000} s while a send waited`,
-      }
-      for (const downstream of stalled) void downstream.end(reason)
-      break
+    const [first] = this.#waiting
+    const now = this.#options.clock.monotonic()
+    const reason = {
+      ...StreamCloseReasons.TooSlow,
+      detail: `the queue for this consumer stayed full for ${STALL_MS / 1000} s while a send waited`,
     }
+    const full = this.#downstreams.filter((downstream) => !downstream.hasRoom && (downstream.matches?.(first?.datum) ?? true))
+    const spared = full.filter(({ confirmedAt }) => confirmedAt + STALL_MS > now)
+    // The timer must be set first, because the end of a subscription would start a whole one.
+    if (spared.length > 0) this.#watchStall(Math.min(...spared.map(({ confirmedAt }) => confirmedAt)) + STALL_MS - now)
+    for (const downstream of full) if (!spared.includes(downstream)) void downstream.end(reason)
     this.settle()
   }
 
