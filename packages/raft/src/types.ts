@@ -473,7 +473,7 @@ export interface Groups extends AsyncDisposable {
   onTransition?(listener: (transition: GroupTransition) => void): () => void
   /**
    * Returns the groups that are not ready. A group is not ready if it has failed on this node, or if this node has not
-   * caught up with it. Only groups with an open handle are included.
+   * caught up with it. Only groups with an open handle are included, and no database of which this node is a client.
    */
   unready(): readonly UnreadyGroup[]
   /** @internal Returns the groups that have failed on this node, including those that wait to reopen their store. */
