@@ -106,7 +106,7 @@ test('a consumer whose definition differs says so', () =>
 
 const Blobs = defineStream('blobs', Bytes)
 
-test.for([61, 64, 67])('disconnect: a sole consumer stays for %d s on a slow link, and 10 s beyond its last confirmation', (seconds) =>
+test.for([61, 67])('disconnect: a sole consumer stays for %d s on a slow link, and 10 s beyond its last confirmation', (seconds) =>
   scenario(async ({ world, a, b }) => {
     const producer = a.streams.produce(Blobs, { bufferSize: 4 })
     const { got } = collect(b.streams.consume(Blobs))
@@ -119,12 +119,14 @@ test.for([61, 64, 67])('disconnect: a sole consumer stays for %d s on a slow lin
     await world.pass(`${seconds}s`)
     expect([got.length > seconds / 2, producer.stats.dropped]).toEqual([true, 0])
 
+    // The consumer confirms an item after 1 s.
+    for (const count = got.length; got.length === count;) await world.pass('10ms')
+    await world.pass('1100ms')
     world.sim.pause(b.endpoint)
-    const began = world.sim.now
-    while (producer.consumers.includes(channel)) await world.pass('100ms')
-    // A confirmation comes about once in two seconds.
-    expect(world.sim.now - began).toBeGreaterThan(7_000)
-    expect(world.sim.now - began).toBeLessThan(10_500)
+    await world.pass('9500ms')
+    expect(producer.consumers).toContain(channel)
+    await world.pass('1s')
+    expect(producer.consumers).not.toContain(channel)
   }),
 )
 
