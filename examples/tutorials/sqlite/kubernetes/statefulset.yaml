@@ -70,7 +70,8 @@ spec:
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             timeoutSeconds: 5
-            failureThreshold: 30 # 5 minutes, which must exceed your longest migration
+            failureThreshold: 30 # 5 minutes, so that it ends a read that runs away
+            initialDelaySeconds: 3600 # a write that the probe has killed runs again at the next start, and must then finish
           lifecycle:
             preStop:
               exec: { command: [sleep, '5'] } # until the load balancers have dropped this pod

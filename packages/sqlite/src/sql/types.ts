@@ -80,7 +80,8 @@ export interface SqlClient extends AsyncDisposable {
   /**
    * Runs statements atomically with foreign keys off, and fails if they leave new violations. If another migration has run since
    * this client's first read after its last one, an identical one is skipped, and a different one fails with `SQLITE_BUSY`.
-   * The results are empty if it is skipped, or if they exceed 64 KiB.
+   * The results are empty if it is skipped, or if they exceed 64 KiB. `PRAGMA foreign_keys = ON` among them holds for this client's
+   * later calls.
    */
   migrate(statements: readonly SqlStatement[]): Promise<SqlResultSet[]>
   /** Begins a transaction after the earlier ones of all clients. Rejects with `SQLITE_BUSY` after 30 s, or from 20 s under overload. */
