@@ -2,7 +2,9 @@
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { expect, it } from 'vitest'
+import { sqlHandler } from '../../src/http/index.ts'
 import { openTestSql } from '../../src/testing/index.ts'
+import { streamOn, token } from '../http/support.ts'
 import { sqlMachine, temporary } from '../support.ts'
 import { column, key, withPods } from './pods.ts'
 
@@ -99,6 +101,7 @@ it.each([
   ['a batch', (sql, text) => sql.batch([text])],
   ['a script', (sql, text) => sql.executeMultiple(`SELECT 1; ${text};`)],
   ['a migration', (sql, text) => sql.migrate([text])],
+  ['an HTTP stream', (sql, text) => streamOn(sqlHandler(sql, { token })).send(text)],
   ['a transaction', (sql, text) => sql.transaction().then((tx) => tx.executeMultiple(text).then(() => tx.commit()))],
 ])('the message of RAISE may be in double quotes in %s', async (_, create) => {
   for (const [call, message] of [

@@ -110,3 +110,12 @@ it('a repetition that also writes rows fails, with advice that works for a clien
     await x.migrate([...ENSURE, ...SEED])
     expect(await rows(x)).toBe(2)
   }))
+
+it('a closed client does not send the repetition again', () =>
+  onTwo(async (a, _, wait) => {
+    await a.migrate(ENSURE)
+    await wait(65_000)
+    const repeated = codeOf(a.migrate(ENSURE))
+    a.close()
+    expect(await repeated).toBe('CLIENT_CLOSED')
+  }))

@@ -1,5 +1,6 @@
 /** A write that is tried first keeps its place among the writes of its client. */
 import { expect, it, vi } from 'vitest'
+import { SqlCalls } from '../../src/sql/driver/calls.ts'
 import { SqlHandle } from '../../src/sql/driver/client.ts'
 import { SqlMember } from '../../src/sql/driver/machine.ts'
 import { openTestSql } from '../../src/testing/index.ts'
@@ -106,6 +107,19 @@ it('close() fails the held writes at once, and a reconnected client does not wai
     await wait(10_000)
     expect(await values(x)).toEqual([1])
   }))
+
+it('sends no held write after close(), at whichever moment that comes', async () => {
+  for (let ticks = 0; ticks < 30; ticks++) {
+    using sent = vi.spyOn(SqlCalls.prototype, 'send')
+    const sql = openTestSql()
+    const calls = [tried(0), plain(0), plain(0)].map((text) => codeOf(sql.execute(text)))
+    for (let i = 0; i < ticks; i++) await Promise.resolve()
+    sql.close()
+    sent.mockClear()
+    await Promise.all(calls)
+    expect(sent).not.toHaveBeenCalled()
+  }
+})
 
 it('holds at most 65 536 writes', { tags: ['slow'] }, async () => {
   const sql = openTestSql()

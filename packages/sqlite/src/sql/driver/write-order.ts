@@ -11,6 +11,7 @@ interface Held {
   /** Resolves when the earlier writes have been sent, or have failed. */
   readonly turn: PromiseWithResolvers<void>
   readonly failure: PromiseWithResolvers<never>
+  /** The same failure, for a write whose turn has come just before it. */
   error?: Error
 }
 
