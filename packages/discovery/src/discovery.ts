@@ -247,6 +247,10 @@ class DiscoveryHandle implements Discovery {
     return this.#node.needed.add(need, peers)
   }
 
+  wantPeers(peers: () => Iterable<PeerId>): () => void {
+    return this.#node.needed.add(undefined, peers)
+  }
+
   get undialable(): readonly UndialablePeer[] {
     return this.#node.needed.undialable
   }

@@ -406,6 +406,8 @@ export interface Discovery extends AsyncDisposable {
    * few seconds, and reports those that are live and have no connection. Leave out the peers that refuse this node.
    */
   needPeers?(need: PeerNeed, peers: () => Iterable<PeerId>): () => void
+  /** @internal Like `needPeers`, but discovery only asks the peers to dial this node, and reports none of them. */
+  wantPeers?(peers: () => Iterable<PeerId>): () => void
   /** @internal The live peers that this node needs, and has had no connection to for 30 s. */
   readonly undialable?: readonly UndialablePeer[]
   /**

@@ -239,7 +239,8 @@ export interface FunctionCaller<In, Out> extends CallerBase {
   call(input: In, options?: FunctionCallOptions): Promise<Out>
   /**
    * Calls every handler that is eligible at this moment, each as with `peer`. Resolves with their outcomes once all
-   * calls have ended. The map is empty if no handler is eligible.
+   * calls have ended. The map is empty if no handler is eligible. From the first use on, the node asks each handler
+   * that it cannot dial to dial it, and warns of one that stays unconnected.
    */
   callAll(input: In, options?: Omit<FunctionCallOptions, 'key' | 'peer'>): Promise<ReadonlyMap<PeerId, PromiseSettledResult<Out>>>
 }

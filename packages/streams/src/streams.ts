@@ -243,6 +243,7 @@ class NodeStreams implements Streams, PeerFollower {
     }
     this.#following.abort(new MosaikError('ERR_CLOSED', 'the streams of this node are closed'))
     this.#context.endpoint.unhandle(INVITE_PROTOCOL)
+    this.#context.consumerDialer.close()
     // Close consumers first, so that local producers need not drain their queues for them.
     const consumers = [...this.#consumers].map((consumer) => consumer.close(CloseReasons.GracefulShutdown))
     const timeout = Math.max(0, endsAt - clock.monotonic())

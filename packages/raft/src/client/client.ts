@@ -132,6 +132,9 @@ export class GroupClient {
     const waiting = { view: this.view, logger: init.logger, ended: () => this.ended, missing: () => this.missing() }
     this.when = conditionsOf(waiting, this.#ending.signal)
     this.#choice = new ReplicaChoice(init.peers.discovery, init.group, init.sink.sharedOptions, init.openLocal !== undefined)
+    // The client itself warns while it has no leader.
+    const endWant = init.peers.discovery.wantPeers?.(() => (this.leader === undefined ? this.#choice.candidates : []))
+    this.#ending.signal.addEventListener('abort', () => endWant?.())
     this.#freshness = new Freshness(clock)
     const noop = (): Uint8Array[] => (init.sink.noop === undefined ? [] : this.#encode([init.sink.noop]))
     const acknowledged = (index: Index, payloads: readonly Uint8Array[]): void => {

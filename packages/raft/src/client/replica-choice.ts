@@ -66,6 +66,10 @@ export class ReplicaChoice {
     return failed.length === 0 ? 'it is connecting to a replica' : `no replica serves this client (${failed.slice(0, 3).join('; ')})`
   }
 
+  get candidates(): PeerId[] {
+    return this.#members().map(({ peerId }) => peerId)
+  }
+
   /** Whether a member has connected since the last choice, as at the end of a partition. */
   get hasNewConnection(): boolean {
     const connections = this.#discovery.endpoint.connections.value

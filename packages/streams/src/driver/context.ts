@@ -6,6 +6,7 @@ import type { ItemPosition } from '../wire/messages.ts'
 import { INVITE_PROTOCOL, StreamCloseReasons } from '../wire/protocol.ts'
 import type { ChannelContext } from './channel.ts'
 import { StreamMetrics } from './metrics.ts'
+import { ConsumerDialer } from './producer/consumer-dialer.ts'
 import { Redialer } from './redialer.ts'
 import { TicketRefusals } from './ticket-refusals.ts'
 
@@ -28,6 +29,7 @@ export class StreamsContext extends PeerContext implements ChannelContext {
   readonly metrics: StreamMetrics
   readonly ticketRefusals: TicketRefusals
   readonly redialer: Redialer
+  readonly consumerDialer: ConsumerDialer = new ConsumerDialer(this)
   /** Monotonic time at which the node's streams were created. */
   readonly createdAt: number = this.clock.monotonic()
 

@@ -286,10 +286,9 @@ export class CatalogState {
 }
 
 /** Whether other nodes may look for this entry. Tickets matter only to the peers that the node contacts. */
-function offersAnything({ tags, streams, groups, functions, consumed }: Details): boolean {
-  return (
-    [...tags].some((tag) => tag !== CLIENT_TAG) || [streams, groups, functions, consumed].some((ids) => ids !== undefined && ids.size > 0)
-  )
+function offersAnything({ tags, streams, groups, functions, consumed, askedToDial }: Details): boolean {
+  const lists = [streams, groups, functions, consumed, askedToDial]
+  return [...tags].some((tag) => tag !== CLIENT_TAG) || lists.some((ids) => ids !== undefined && ids.size > 0)
 }
 
 function aboutThis({ program }: Endpoint, { about }: DiscoveryConfig): About {

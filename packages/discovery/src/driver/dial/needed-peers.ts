@@ -9,8 +9,12 @@ const CHECK_MS = 5_000
 const ASK_MS = 10_000
 /** Time without a connection after which a live peer is reported, and the pause between two dials of one peer, ms. */
 const PATIENCE_MS = 30_000
-/** Maximum number of peers that this node's entry asks to dial it. A further peer is asked when one of those has connected. */
+/** Maximum number of peers that this node's entry asks to dial it. */
 const MAX_ASKED = 64
+/** Time for which a peer that is asked for the first time keeps its place among those, ms. */
+const FIRST_TURN_MS = 20_000
+/** Interval at which the peers that have not responded take turns in the remaining places, ms. Each turn changes the entry. */
+const TURN_MS = 60_000
 /** Maximum number of pending dials. A further dial waits for a later check. */
 const MAX_DIALS = 32
 /** Maximum number of peers that warnings name. One more warning stands for all others. */
@@ -22,13 +26,16 @@ const NAMED_MS = 3_600_000
 const CONSEQUENCES: Readonly<Record<PeerNeed, string>> = {
   producer: "this node's subscriptions get none of its items",
   voter: 'a group of this node lacks one of its voters',
-  handler: 'calls of a function have no handler',
+  handler: 'calls of a function do not reach its handler',
 }
 const REMEDY = 'open the port of that peer, let that peer dial this node, or set `relay` on both'
 
 /** A needed peer to which this node has no connection. */
 interface MissingPeer {
-  need: PeerNeed
+  /** Undefined if the peer is only wanted. It is then asked to dial, but neither dialled nor reported. */
+  need: PeerNeed | undefined
+  /** Monotonic time at which this node first asked the peer to dial it. */
+  askedAt?: number
   /** Monotonic time at which the connection was first missed. */
   readonly since: number
   /** The peer's `startedAt`. A restart begins a new wait. */
@@ -49,7 +56,7 @@ interface MissingPeer {
 export class NeededPeers {
   readonly #node: DiscoveryContext
   readonly #ownId: UniqueId
-  readonly #sources = new Map<() => Iterable<PeerId>, PeerNeed>()
+  readonly #sources = new Map<() => Iterable<PeerId>, PeerNeed | undefined>()
   #missing = new Map<PeerId, MissingPeer>()
   /** The peers that ask this node to dial them, each with the monotonic time from which it may be dialled. */
   readonly #askers = new Map<PeerId, { dialAt: number }>()
@@ -69,10 +76,10 @@ export class NeededPeers {
     const now = this.#node.endpoint.clock.monotonic()
     return [...this.#missing]
       .filter(([peerId, { verdict }]) => verdict === 'undialable' && this.#isMissing(peerId))
-      .map(([peerId, { need, since }]) => ({ peerId, need, duration: now - since }))
+      .flatMap(([peerId, { need, since }]) => (need === undefined ? [] : { peerId, need, duration: now - since }))
   }
 
-  add(need: PeerNeed, peers: () => Iterable<PeerId>): () => void {
+  add(need: PeerNeed | undefined, peers: () => Iterable<PeerId>): () => void {
     this.#sources.set(peers, need)
     this.#schedule()
     return () => {
@@ -84,7 +91,7 @@ export class NeededPeers {
   onEntry({ peerId, askedToDial }: PeerEntry): void {
     if (askedToDial?.has(this.#ownId) !== true) this.#askers.delete(peerId)
     else if (!this.#askers.has(peerId)) {
-      this.#askers.set(peerId, { dialAt: this.#node.endpoint.clock.monotonic() })
+      this.#askers.set(peerId, { dialAt: Number.MIN_SAFE_INTEGER }) // ahead of all repeated dials
       this.#schedule()
     }
   }
@@ -105,8 +112,7 @@ export class NeededPeers {
     this.#cancelCheck = undefined
     if (this.#sources.size + this.#askers.size > 0) this.#schedule()
     this.#missing = this.#findMissing(now)
-    const asked = [...this.#missing].filter(([, { since, verdict }]) => now - since >= ASK_MS && verdict !== 'refuses')
-    const ids = new Set(asked.slice(0, MAX_ASKED).map(([peerId]) => uniqueId(peerId)))
+    const ids = new Set(this.#chooseAsked(now).map((peerId) => uniqueId(peerId)))
     state.changeOwn((own, date) => own.setAskedToDial(ids, date))
     this.#dialDue(now)
     for (const [peerId, at] of this.#named) if (now - at >= NAMED_MS && !this.#missing.has(peerId)) this.#named.delete(peerId)
@@ -114,12 +120,26 @@ export class NeededPeers {
     metrics.undialable.set(this.undialable.length)
   }
 
+  /** Peers that have had their first turn come last, so that those that cannot dial either do not keep all places. */
+  #chooseAsked(now: number): PeerId[] {
+    const due = [...this.#missing].filter(([, { since, verdict }]) => now - since >= ASK_MS && verdict !== 'refuses')
+    const {
+      first = [],
+      waiting = [],
+      silent = [],
+    } = Object.groupBy(due, ([, { askedAt }]) => (askedAt === undefined ? 'waiting' : now - askedAt < FIRST_TURN_MS ? 'first' : 'silent'))
+    const start = (Math.floor(now / TURN_MS) * MAX_ASKED) % Math.max(1, silent.length)
+    const asked = [...first, ...waiting, ...silent.slice(start), ...silent.slice(0, start)].slice(0, MAX_ASKED)
+    for (const [, missing] of asked) missing.askedAt ??= now
+    return asked.map(([peerId]) => peerId)
+  }
+
   #findMissing(now: number): Map<PeerId, MissingPeer> {
     const { endpoint, state } = this.#node
     const missing = new Map<PeerId, MissingPeer>()
     for (const [peers, need] of this.#sources) {
       for (const peerId of peers()) {
-        const entry = missing.has(peerId) || !this.#isMissing(peerId) ? undefined : state.store.entryOf(peerId)
+        const entry = missing.get(peerId)?.need !== undefined || !this.#isMissing(peerId) ? undefined : state.store.entryOf(peerId)
         if (entry === undefined) continue
         const { startedAt, updatedAt } = entry
         const known = this.#missing.get(peerId)
@@ -141,7 +161,9 @@ export class NeededPeers {
   /** Dials the live missing peers, since a layer's last attempt may be old, and the peers that have asked for it. */
   #dialDue(now: number): void {
     const { state, scope } = this.#node
-    const live = [...this.#missing].filter(([peerId, { renewedAfter }]) => (state.store.entryOf(peerId)?.updatedAt ?? 0) > renewedAfter)
+    const live = [...this.#missing].filter(
+      ([peerId, { need, renewedAfter }]) => need !== undefined && (state.store.entryOf(peerId)?.updatedAt ?? 0) > renewedAfter,
+    )
     const due = [...live, ...this.#askers].filter(([peerId, { dialAt }]) => dialAt <= now && this.#isMissing(peerId))
     for (const [peerId, turn] of due.sort(([, a], [, b]) => a.dialAt - b.dialAt)) {
       if (this.#dialling.size >= MAX_DIALS) return
@@ -172,7 +194,7 @@ export class NeededPeers {
 
   #warn(peerId: PeerId, { need, since }: MissingPeer): void {
     const { endpoint, state, log } = this.#node
-    if (this.#named.has(peerId) || this.#hasWarnedOfMore) return
+    if (need === undefined || this.#named.has(peerId) || this.#hasWarnedOfMore) return
     if (this.#named.size >= MAX_NAMED) {
       this.#hasWarnedOfMore = true
       log.warn(

@@ -20,6 +20,8 @@ export class CallerHandle implements CallerBase {
   readonly #dispatcher: CallDispatcher
   readonly #onClose: () => void
   readonly #online: Watch<boolean>
+  /** Number of pending calls of `when.available`. */
+  #waits = 0
   #isClosed = false
 
   constructor(dispatcher: CallDispatcher, onClose: () => void) {
@@ -41,6 +43,11 @@ export class CallerHandle implements CallerBase {
     return !this.#isClosed && this.#online.value
   }
 
+  /** Whether the application waits for more handlers than are eligible. */
+  get awaitsHandlers(): boolean {
+    return this.#waits > 0 || !this.isOnline
+  }
+
   call(input: unknown, options?: FunctionCallOptions): Promise<unknown> | AsyncIterable<unknown> {
     if (!this.#dispatcher.parts.isStreaming) return new Promise((resolve, reject) => this.#begin(input, options, { resolve, reject }))
     const { clock } = this.#dispatcher.context
@@ -55,6 +62,7 @@ export class CallerHandle implements CallerBase {
     this.#dispatcher.assertOpen()
     settings.signal?.throwIfAborted()
     const bytes = this.#encode(input)
+    routes.callsAll = true
     routes.review()
     const peers = routes.eligible.map(({ peerId }) => peerId)
     const calls = peers.map((peer) => new Promise((resolve, reject) => this.#send(bytes, { ...settings, peer }, { resolve, reject })))
@@ -158,12 +166,13 @@ export class CallerHandle implements CallerBase {
   async #untilAvailable(is: boolean, options: PeerCondition & WaitOptions = {}): Promise<void> {
     warnUnknownOptions(this.#dispatcher.context.endpoint.logger, conditionWaitNames, options)
     const condition = resolveCondition('condition', options, 1)
-    await this.#until(
-      (views) => !this.#isClosed && this.#meet(condition, views) === is,
-      is ? 'available' : 'unavailable',
-      condition,
-      options,
-    )
+    const holds = (views: readonly PeerView[]): boolean => !this.#isClosed && this.#meet(condition, views) === is
+    if (is) this.#waits++
+    try {
+      await this.#until(holds, is ? 'available' : 'unavailable', condition, options)
+    } finally {
+      if (is) this.#waits--
+    }
   }
 
   async #until(holds: (views: readonly PeerView[]) => boolean, state: string, condition: Condition, options: WaitOptions): Promise<void> {

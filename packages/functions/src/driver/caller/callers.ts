@@ -48,8 +48,10 @@ export class NodeCallers implements DispatcherHost, HandlerNodeHost, PeerFollowe
     for (const entry of [...this.roster.entries, this.context.discovery.me]) dispatcher.routes.onEntry(entry.peerId, entry)
     dispatcher.routes.review()
     const endNeed = this.context.discovery.needPeers?.('handler', () => dispatcher.routes.needed())
-    const caller = new CallerHandle(dispatcher, () => {
+    const endWant = this.context.discovery.wantPeers?.(() => dispatcher.routes.wanted(caller.awaitsHandlers))
+    const caller: CallerHandle = new CallerHandle(dispatcher, () => {
       endNeed?.()
+      endWant?.()
       this.#callers.delete(dispatcher)
       this.#count(parts, -1)
     })

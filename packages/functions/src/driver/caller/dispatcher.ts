@@ -107,6 +107,7 @@ export class CallDispatcher implements CallOwner, RouteEvents {
 
   dispatch(call: OutgoingCall): void {
     if (this.#place(call)) return
+    if (call.peer !== undefined) this.routes.onAwaited(call.peer)
     const route = this.routes.pinned(call)
     if (route === undefined && call.peer === undefined && call.keyHash === undefined) call.queue = this.#unpinned
     else this.#pinned.set(route, (call.queue = this.#pinned.get(route) ?? new Set()))

@@ -34,6 +34,10 @@ export interface HandlerNodeUser {
   readonly isRefused: boolean
   /** Whether the caller has calls that wait for a handler. */
   readonly hasWaiting: boolean
+  /** Whether the caller has needed this node while its link was down. */
+  readonly wasMissed: boolean
+  /** Whether the caller needs a link to each of its handlers. */
+  readonly callsAll: boolean
   readonly id: FunctionId
   /** Sends up to `free` waiting calls, and returns the number of places that are left. */
   onRoom(free: number): number
@@ -91,7 +95,12 @@ export class HandlerNode implements OutboundLinkEvents {
   send(attempt: CallAttempt): void {
     if (this.#state === 'open' && !this.#hasSlept) return this.#link?.send(attempt)
     this.#early.add(attempt)
-    if (this.#state === 'open') return this.#probe()
+    if (this.#state === 'open') this.#probe()
+    else this.prepare()
+  }
+
+  /** Opens the link, unless there is one or it has failed. */
+  prepare(): void {
     if (this.#state !== 'idle') return
     this.#state = 'opening'
     this.#after(PATIENCE_MS, () => this.#enter('doubtful'))
@@ -160,6 +169,12 @@ export class HandlerNode implements OutboundLinkEvents {
     return this.#host.context.clock.now() - this.#awakeAt > SLEPT_MS
   }
 
+  /** Whether an idle link stays open. Without it, the peer would release a connection that this node may be unable to dial. */
+  get #isKept(): boolean {
+    const isInbound = (): boolean => this.#host.context.endpoint.connection?.(this.peerId)?.direction !== 'outbound'
+    return this.#users.values().some(({ callsAll, wasMissed }) => callsAll || (wasMissed && isInbound()))
+  }
+
   /** Holds calls back until the link has proved to work. A call that is written to a dead link would have an unknown outcome. */
   #probe(): void {
     this.#state = 'opening'
@@ -226,7 +241,7 @@ export class HandlerNode implements OutboundLinkEvents {
     if (!this.#hasSlept) this.#awakeAt = this.#host.context.clock.now()
     // Calls that wait after a refusal need the link, because the handler reports its room there.
     const isAwaited = [...this.#users].some((user) => user.isRefused && user.hasWaiting)
-    const left = isAwaited ? IDLE_MS : IDLE_MS - link.idleMs
+    const left = isAwaited || this.#isKept ? IDLE_MS : IDLE_MS - link.idleMs
     if (left > 0) return this.#after(Math.min(left, AWAKE_MS), () => this.#closeIfIdle(link))
     this.#link = undefined
     void link.close(CloseReasons.Success)

@@ -49,6 +49,9 @@ export class CallRoute implements HandlerNodeUser {
   denial: CloseReason | undefined
   /** Whether the node has said that it no longer serves the function, although its entry still lists it. */
   isWithdrawn = false
+  /** Whether a call with `peer` has had to wait for this handler. */
+  wasAwaited = false
+  wasMissed = false
   /** The last refusal for lack of room. */
   fullness: CloseReason = FunctionCloseReasons.NoCapacity
   readonly #routes: CallRoutes
@@ -76,6 +79,10 @@ export class CallRoute implements HandlerNodeUser {
 
   get hasWaiting(): boolean {
     return this.#routes.events.hasWaiting
+  }
+
+  get callsAll(): boolean {
+    return this.#routes.callsAll
   }
 
   get isOpen(): boolean {
@@ -159,6 +166,10 @@ export class CallRoutes {
   readonly events: RouteEvents
   readonly handlers: WatchSource<readonly PeerView[]> = createWatch<readonly PeerView[]>([])
   eligible: readonly CallRoute[] = []
+  /** Whether the caller has used `callAll`. */
+  callsAll = false
+  /** Whether the caller has made a call with a key. */
+  #usesKeys = false
   readonly #nodeOf: (peerId: PeerId) => HandlerNode
   /** The nodes that offer the function and are not marked as unreachable in the catalog. */
   readonly #offering = new Map<PeerId, CallRoute>()
@@ -238,6 +249,7 @@ export class CallRoutes {
     if (!isSameList(views, this.handlers.value)) this.handlers.set(Object.freeze(views))
     if (!isSameList(eligible, before) || lastResort !== this.#lastResort) this.events.onChange()
     for (const route of this.#pardoned.splice(0)) route.pardon()
+    if (this.callsAll) for (const { node } of this.eligible) node.prepare()
   }
 
   /** Returns the only handler that the call may go to. Returns undefined if there is none, or if any will do. */
@@ -245,7 +257,10 @@ export class CallRoutes {
     const last = this.#lastResort
     const mayStay = last !== undefined && (isNested || !this.events.isClosing)
     if (mayStay && (peer === undefined ? this.eligible.length === 0 : peer === last.peerId)) return last
-    if (keyHash !== undefined) return ownerOfKey(this.eligible, keyHash)
+    if (keyHash !== undefined) {
+      this.#usesKeys = true
+      return ownerOfKey(this.eligible, keyHash)
+    }
     return peer === undefined ? undefined : this.eligible.find(({ peerId }) => peerId === peer)
   }
 
@@ -278,11 +293,20 @@ export class CallRoutes {
     if (hasRules(this.settings.rules) && !this.eligible.some(({ peerId }) => peer === undefined || peerId === peer)) this.review()
   }
 
-  /** Returns the handlers whose links are down, unless another handler is eligible. */
+  /** Notes that a call waits for this peer. */
+  onAwaited(peer: PeerId): void {
+    const route = this.#offering.get(peer)
+    if (route !== undefined) route.wasAwaited = true
+  }
+
+  /** Returns the handlers whose links are down, and that no other handler can replace. */
   needed(): PeerId[] {
-    if (this.eligible.length > 0) return []
-    const down = [...this.#offering.values()].filter(({ node, check, view }) => node.isDown && check.refusal(view) === undefined)
-    return down.map(({ peerId }) => peerId)
+    return this.#miss(({ wasAwaited }) => wasAwaited || this.callsAll || this.eligible.length === 0)
+  }
+
+  /** Returns the handlers whose links are down, if they would own keys or end a wait. */
+  wanted(awaitsHandlers: boolean): PeerId[] {
+    return awaitsHandlers || this.#usesKeys || this.events.hasWaiting ? this.#miss(() => true) : []
   }
 
   /** Explains why no handler has taken a call. */
@@ -306,6 +330,14 @@ export class CallRoutes {
     }
     this.#offering.clear()
     this.review()
+  }
+
+  #miss(matters: (route: CallRoute) => boolean): PeerId[] {
+    const down = [...this.#offering.values()].filter(
+      (route) => route.node.isDown && matters(route) && route.check.refusal(route.view) === undefined,
+    )
+    for (const route of down) route.wasMissed = true
+    return down.map(({ peerId }) => peerId)
   }
 
   #any(wish: RouteWish): CallRoute | undefined {

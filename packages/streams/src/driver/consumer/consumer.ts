@@ -78,7 +78,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
   #readable: ReceivingStream | undefined
   /** Cancels the scheduled warning that no producer has been found. Called when a producer connects. */
   readonly #cancelLateWarning: () => void
-  readonly #endNeed: (() => void) | undefined
+  readonly #endNeeds: readonly ((() => void) | undefined)[]
   /** Describes the most recent refusal by a producer. It is included in the warning that no producer has been found. */
   #refusal = ''
   #wasCrowdedOut = false
@@ -112,12 +112,12 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
       isRefused: () => this.#wasCrowdedOut && this.#upstreams.values().some(({ isCrowdedOut }) => isCrowdedOut),
     })
     this.when = this.#connectedPeers.when
-    this.#endNeed = context.discovery.needPeers?.('producer', () =>
-      this.#upstreams
-        .values()
-        .filter(({ isNeeded }) => isNeeded)
-        .map(({ peerId }) => peerId),
-    )
+    const producersThat = (test: 'isNeeded' | 'needsVerdict') => (): PeerId[] =>
+      [...this.#upstreams.values()].filter((upstream) => upstream[test]).map(({ peerId }) => peerId)
+    this.#endNeeds = [
+      context.discovery.needPeers?.('producer', producersThat('isNeeded')),
+      context.discovery.wantPeers?.(producersThat('needsVerdict')),
+    ]
     this.#cancelLateWarning = context.warnIfLate(
       this.id,
       () =>
@@ -330,7 +330,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
 
   async #close(reason: CloseReason): Promise<void> {
     this.#onClose()
-    this.#endNeed?.()
+    for (const end of this.#endNeeds) end?.()
     this.#cancelLateWarning()
     this.#connectedPeers.leave()
     this.#dropped += this.#queue.size

@@ -13,6 +13,9 @@ import type { StreamsContext } from '../context.ts'
 import type { Subscriber, Subscription } from './subscription.ts'
 import type { PoolConsumer, SubscriptionPool } from './subscription-pool.ts'
 
+/** Time after a refusal from which a consumer asks a producer that it cannot dial to dial it again, ms. */
+const ASK_AGAIN_MS = 300_000
+
 /** The consumer that owns an `Upstream`. */
 export interface UpstreamHost extends PoolConsumer {
   readonly context: StreamsContext
@@ -87,8 +90,8 @@ export class Upstream implements Subscriber {
   hasBacklogged = false
   /** Whether the previous subscription ended with the close reason `TooSlow`. */
   #slow = false
-  /** Whether the producer's last answer was a refusal. */
-  #isRefused = false
+  /** Monotonic time of the producer's last answer, if that was a refusal and neither entry has changed since. */
+  #refusedAt: number | undefined
   /** The delays between attempts while either side refuses the other. */
   #refusalDelays: Iterator<number, never> | undefined
   #cancelRetry: () => void = () => {}
@@ -103,7 +106,13 @@ export class Upstream implements Subscriber {
 
   /** Whether the consumer wants this producer's items, and neither side refuses the other. */
   get isNeeded(): boolean {
-    return this.#phase !== 'idle' && !this.#isRefused
+    return this.#phase !== 'idle' && this.#refusedAt === undefined
+  }
+
+  /** Whether the producer's refusal may be outdated, and this node has failed to connect for another answer. */
+  get needsVerdict(): boolean {
+    if (this.#phase === 'idle' || this.#refusedAt === undefined || !this.#lost) return false
+    return this.#host.context.clock.monotonic() - this.#refusedAt >= ASK_AGAIN_MS
   }
 
   get room(): Capacity {
@@ -182,7 +191,7 @@ export class Upstream implements Subscriber {
     this.#refusalDelays = undefined
     this.#synced = false
     this.#lost = false
-    this.#isRefused = false
+    this.#refusedAt = undefined
     this.isCrowdedOut = false
     this.channel?.connect()
     this.#host.onChannel(1)
@@ -228,7 +237,8 @@ export class Upstream implements Subscriber {
 
   onEnded(reason: CloseReason, lost: boolean): void {
     this.#lost = lost
-    if (!lost) this.#isRefused = reason.code === StreamCloseReasons.NotAllowed.code || reason.code === StreamCloseReasons.NoCapacity.code
+    const isRefusal = reason.code === StreamCloseReasons.NotAllowed.code || reason.code === StreamCloseReasons.NoCapacity.code
+    if (!lost) this.#refusedAt = isRefusal ? this.#host.context.clock.monotonic() : undefined
     // A producer that closes has reported all that it owed.
     if (reason.code !== CloseReasons.GracefulShutdown.code) this.#bookmark()
     this.#afterEnd(reason, reason)
@@ -275,6 +285,7 @@ export class Upstream implements Subscriber {
     if (!decision.allowed) return this.#refuse(decision.reason)
     this.#cancelExpiry = context.atExpiry(decision.until, () => this.#consider(false))
     if (news) {
+      this.#refusedAt = undefined
       this.#synced = false
       this.#retry.reset()
     }

@@ -5,6 +5,7 @@ import { closeLimit, type StreamDefinitionParts, type ProducerSettings } from '.
 import type { StreamsContext } from '../context.ts'
 import { Fanout, TAKEN } from './fanout.ts'
 import type { ProducerMetrics } from '../metrics.ts'
+import { ConsumerSearch } from './consumer-search.ts'
 import { Downstream, hasConsumerLeft, SUPERSEDED } from './downstream.ts'
 import { FirstSends } from './first-sends.ts'
 import { LossReport } from './loss-report.ts'
@@ -61,7 +62,8 @@ export class StreamProducer implements Producer<unknown> {
    * The field stays set after the timer has fired. That prevents a second warning about the same wait.
    */
   #cancelLateWarning: (() => void) | undefined
-  readonly #firstSends: FirstSends | undefined
+  readonly #firstSends: FirstSends
+  readonly #search: ConsumerSearch
   readonly #missedItems: MissedItems
   /** The subscriptions with items whose outcome is open. An ended one stays until its link has closed. */
   readonly #unsettled = new Set<Downstream>()
@@ -106,8 +108,12 @@ export class StreamProducer implements Producer<unknown> {
     // Throws if this node's catalog entry has no room for another stream.
     this.#withdraw = context.discovery.advertise({ stream: this.id, name: definition.name })
     context.metrics.producers.add(1)
-    if (settings.pubSub !== undefined || !settings.hasOnlineWhen)
-      this.#firstSends = new FirstSends(context, this, (isHeld) => this.#fanout.hold(isHeld))
+    this.#search = new ConsumerSearch(context, this)
+    this.#search.start()
+    this.#firstSends = new FirstSends(context, this, (isHeld) => {
+      if (!isHeld) this.#search.onFirstSends()
+      if (settings.pubSub !== undefined || !settings.hasOnlineWhen) this.#fanout.hold(isHeld)
+    })
   }
 
   get isOnline(): boolean {
@@ -137,12 +143,15 @@ export class StreamProducer implements Producer<unknown> {
     const { downstreams } = this.#fanout
     if (downstreams.length >= this.settings.maxConsumers) return []
     const served = new Set(downstreams.map(({ channel }) => channel.peerId))
-    const isMissing = (entry: PeerEntry): boolean =>
-      entry.consumed?.has(this.id) === true &&
-      entry.unreachableSince === undefined &&
-      !served.has(entry.peerId) &&
-      this.#context.allows(this.settings.rules, entry)
+    const isMissing = (entry: PeerEntry): boolean => !served.has(entry.peerId) && this.#expects(entry)
     return [...this.#context.discovery.catalog.value].filter(isMissing).map(({ peerId }) => peerId)
+  }
+
+  /** Whether `missingPeers` lists this peer. */
+  misses(entry: PeerEntry): boolean {
+    const { downstreams } = this.#fanout
+    if (downstreams.length >= this.settings.maxConsumers) return false
+    return this.#expects(entry) && !downstreams.some(({ channel }) => channel.peerId === entry.peerId)
   }
 
   describe(): StreamDescription {
@@ -330,6 +339,7 @@ export class StreamProducer implements Producer<unknown> {
       this.#checkPeer(downstream)
     }
     this.#missedItems.review(this.id, peerId, entry)
+    this.#search.onEntry(peerId, entry)
     if (changed) this.#changed()
   }
 
@@ -359,7 +369,12 @@ export class StreamProducer implements Producer<unknown> {
       .map(({ peerId }) => peerId)
   }
 
+  #expects(entry: PeerEntry): boolean {
+    return entry.consumed?.has(this.id) === true && entry.unreachableSince === undefined && this.#context.allows(this.settings.rules, entry)
+  }
+
   #admitted(downstream: Downstream, until: number | 'never'): void {
+    this.#search.forget(downstream.channel.peerId)
     this.#metrics.accepted.add()
     this.#expireAt(downstream, until)
     this.#changed()
@@ -432,7 +447,7 @@ export class StreamProducer implements Producer<unknown> {
     this.#connectedPeers.update()
     this.settings.pubSub?.onPeers()
     if (this.isOnline) this.#stopLateWarning()
-    this.#firstSends?.review()
+    this.#firstSends.review()
     this.#fanout.settle()
   }
 
@@ -462,7 +477,8 @@ export class StreamProducer implements Producer<unknown> {
   async #close(): Promise<void> {
     this.#withdraw()
     this.#stopLateWarning()
-    this.#firstSends?.end()
+    this.#firstSends.end()
+    this.#search.close()
     this.#fanout.close()
     this.#connectedPeers.leave()
     this.#errorWritable?.()
