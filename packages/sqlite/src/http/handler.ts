@@ -1,5 +1,6 @@
 // oxlint-disable-next-line no-restricted-imports -- these are only types; the program owns the server
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { constants, gzipSync } from 'node:zlib'
 import { MosaikError } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
 import { SqlHandle } from '../sql/driver/client.ts'
@@ -42,6 +43,7 @@ const PREFLIGHT = {
 const EMPTY: Reply = { status: 200, body: '' }
 const NOT_FOUND =
   "this server has libSQL's protocol in JSON, at /v2/pipeline, /v3/pipeline and /v3/cursor; give the client a URL with http or https"
+const NO_DUMP = 'this server has no /dump, and this text is not a backup; save the database with mosaik backup'
 const UNAUTHORIZED = 'the request has no valid token; give the client its authToken, or send the header "Authorization: Bearer TOKEN"'
 
 /**
@@ -61,7 +63,7 @@ export function sqlHandler(
   const isAuthorized = bearerCheck(checkedTokens('token', options?.token))
   const service = serviceOf(client)
   const { clock, logger } = SqlHandle.siblingsOf(client).calls.endpoint
-  const bodies = new Bodies(clock)
+  const bodies = new Bodies(clock, service.room, (start) => service.refuse(start))
   return (request, response, next) => {
     const { method, url = '', headers } = request
     const route = ROUTES.get(url.split('?', 1)[0] as string)
@@ -69,6 +71,7 @@ export function sqlHandler(
     const send = (reply: Reply, more?: Record<string, string>): void => bodies.send(request, response, reply, { ...HEADERS, ...more })
     const refuse = (status: number, code: string, message: string, more?: Record<string, string>): void =>
       send(refusalOf(new ProtocolError(code, message, status)), more)
+    if (route === undefined && /\/dump(?:\?|$)/.test(url)) return send(...dumpRefusal(headers['accept-encoding']))
     if (route === undefined) return refuse(404, 'ERR_NOT_FOUND', NOT_FOUND)
     if (method === 'OPTIONS') return send(EMPTY, PREFLIGHT)
     const allowed = route === 'version' ? ['GET', 'HEAD'] : ['POST']
@@ -78,10 +81,22 @@ export function sqlHandler(
     if (!isAuthorized(headers.authorization)) return refuse(401, 'UNAUTHORIZED', UNAUTHORIZED, { 'www-authenticate': 'Bearer' })
     const gone = new AbortController()
     response.on('close', () => response.writableEnded || gone.abort())
+    const share = service.room.share()
     bodies
-      .withBody(request, (body) => service.run(route, body, gone.signal))
+      .withBody(request, (body) => service.run(route, body, gone.signal, share))
       .catch(refusalOf)
       .then((reply) => send(reply, route === 'cursor' && reply.status === 200 ? { 'content-type': 'text/plain; charset=utf-8' } : {}))
       .catch((error: unknown) => logger.warn('the response to an SQL request is lost: %o', error))
+      .finally(() => share.release())
   }
+}
+
+/**
+ * Turso's shell prints the body of any status as the dump, and fails only if it cannot read that. So the gzip stream lacks its end:
+ * the shell prints the line and then fails, also behind a balancer, and `fetch` still reads the text.
+ */
+function dumpRefusal(encodings = ''): [Reply, Record<string, string>] {
+  const { status, body } = refusalOf(new ProtocolError('ERR_NOT_FOUND', NO_DUMP, 404))
+  if (!/\bgzip\b/i.test(encodings)) return [{ status, body }, {}]
+  return [{ status, body: gzipSync(`${String(body)}\n`, { finishFlush: constants.Z_SYNC_FLUSH }) }, { 'content-encoding': 'gzip' }]
 }

@@ -1,6 +1,8 @@
 import { once } from 'node:events'
 import { createServer, request, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { buffer } from 'node:stream/consumers'
+import { gunzipSync } from 'node:zlib'
 import { createClient } from '@libsql/client/http'
 import { sql } from 'drizzle-orm'
 import { drizzle } from 'drizzle-orm/libsql/http'
@@ -62,6 +64,17 @@ it.each(Object.keys(SERVERS))('@libsql/client works on %s', async (name) => {
 it('other paths go to the next handler of Express', async () => {
   const url = await serve(express().use(handler(), (_, response) => response.end('next')))
   expect(await (await fetch(`${url}/orders`)).text()).toBe('next')
+})
+
+it('/dump names mosaik backup, and fails in a client that ignores its status but checks its gzip', async () => {
+  const url = `${await serve(handler())}/dump`
+  for (const encoding of ['gzip', 'identity']) {
+    const response = await fetch(url, { headers: { 'accept-encoding': encoding } })
+    expect([response.status, await response.text()]).toEqual([404, expect.stringContaining('mosaik backup')])
+  }
+  const [response] = await once(request(url, { headers: { 'accept-encoding': 'gzip' } }).end(), 'response')
+  const body = await buffer(response)
+  expect(() => gunzipSync(body)).toThrow('unexpected end of file')
 })
 
 it('a client that sends too much still gets its refusal', async () => {

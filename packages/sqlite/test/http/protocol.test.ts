@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { sqlHandler } from '../../src/http/index.ts'
 import { openTestSql } from '../../src/testing/index.ts'
 import { column } from '../sql/pods.ts'
-import { batch, begin, chain, execute, ok, post, streamOn, token } from './support.ts'
+import { batch, begin, brief, chain, execute, ok, post, streamOn, token } from './support.ts'
 
 const AUTOCOMMIT = { type: 'get_autocommit' }
 const OFF = 'PRAGMA foreign_keys=off'
@@ -83,6 +83,35 @@ describe('statements', () => {
       { response: { type: 'close' } },
       { error: { code: 'STREAM_CLOSED' } },
     ])
+  })
+
+  it('need an argument for each parameter, also in a unit', async () => {
+    const { client, stream } = await start()
+    const value = { type: 'integer', value: '1' }
+    const few = [
+      execute('INSERT INTO t VALUES (?)'),
+      execute('INSERT INTO t VALUES (:v)'),
+      execute('INSERT INTO t VALUES (?2)', { args: [value] }),
+      execute('INSERT INTO t VALUES (:a + ?)', { args: [value] }),
+      execute('INSERT INTO t VALUES (:a + ?)', { named_args: [{ name: 'a', value }] }),
+      { type: 'sequence', sql: 'INSERT INTO t VALUES (?)' },
+    ]
+    expect(await stream.send(...few)).toEqual(few.map(() => 'ARGS_INVALID'))
+    const unit = batch(chain('BEGIN', 'INSERT INTO t VALUES (1)', 'INSERT INTO t VALUES (?)', 'COMMIT'))
+    expect(await stream.send(unit, 'ROLLBACK')).toEqual([['ok', 'ok', 'ARGS_INVALID', null], 'ok'])
+    expect(await stream.send(batch(chain(OFF, 'INSERT INTO t VALUES (?)')))).toEqual([['ok', 'ARGS_INVALID']])
+    const enough = execute("SELECT ?1 + ?1 + length('?') AS a$b -- :c", { args: [value] })
+    expect(await stream.send(enough, 'EXPLAIN QUERY PLAN SELECT ?')).toEqual([['3'], [expect.any(String)]])
+    expect(await column(client, 'SELECT v FROM t UNION ALL SELECT ?')).toEqual([null])
+  })
+
+  it('leave their transaction open if SQLite refuses a value, or a read is too large', async () => {
+    const { client, stream } = await start()
+    const store = { type: 'store_sql', sql_id: 1, sql: 'SELECT 1'.padEnd(MIB) }
+    const reads = batch(Array.from({ length: 65 }, () => ({ stmt: { sql_id: 1 } })))
+    await stream.send(store, 'BEGIN', 'INSERT INTO t VALUES (1)')
+    expect(await stream.send('INSERT INTO t VALUES (zeroblob(2e9))', reads, 'COMMIT')).toEqual(['SQLITE_TOOBIG', 'SQLITE_TOOBIG', 'ok'])
+    expect(await column(client, 'SELECT v FROM t')).toEqual(['1'])
   })
 
   it('come as lines from a cursor', async () => {
@@ -189,6 +218,22 @@ describe('units', () => {
     expect(await column(client, 'SELECT count(*) FROM children JOIN parents')).toEqual(['1'])
   })
 
+  it('a failed migration reports nothing that it has undone as stored', async () => {
+    const { client, stream } = await start()
+    const [insert, wrong, error] = ['INSERT INTO t VALUES (random())', 'SELECT x', 'SQLITE_ERROR']
+    expect(await stream.send(batch(chain(OFF, 'SELECT 1', insert, insert, wrong)), AUTOCOMMIT)).toEqual([
+      ['ok', 'ok', error, null, error],
+      true,
+    ])
+    const steps = chain(OFF, 'BEGIN', insert, 'COMMIT', 'BEGIN', insert, wrong, 'COMMIT')
+    expect(await stream.send(batch(steps), insert, 'ROLLBACK')).toEqual([
+      ['ok', 'ok', 'ok', error, 'ok', 'ok', error, null],
+      'SQLITE_BUSY',
+      'ok',
+    ])
+    expect(await column(client, 'SELECT v FROM t')).toEqual([])
+  })
+
   it('a migration says that it has dropped large results', async () => {
     const { stream } = await start()
     expect(await stream.send(migration('INSERT INTO t VALUES (zeroblob(70000)) RETURNING v'), 'SELECT count(*) FROM t')).toEqual([
@@ -230,6 +275,18 @@ describe('foreign keys', () => {
     ])
   })
 
+  it('refuse a DROP TABLE with advice that holds over HTTP', async () => {
+    const { handler, stream } = await start()
+    const drop = 'DROP TABLE parents'
+    const { results } = await post(handler, { requests: [execute(drop), batch(chain('BEGIN', OFF, drop, 'COMMIT'))] })
+    const [alone, inBatch] = [results[0].error.message, results[1].response.result.step_errors[2].message]
+    expect(alone).toMatch(/^DROP TABLE parents is refused: .* children\. PRAGMA foreign_keys = OFF has no effect .* as one script.* first$/)
+    expect(inBatch).toBe(alone.replace('children.', `children (statement 2 of 2: ${drop}).`))
+    const sql = `${OFF}; BEGIN; CREATE TABLE next (id INTEGER PRIMARY KEY); INSERT INTO next SELECT id FROM parents; ${drop};
+      ALTER TABLE next RENAME TO parents; COMMIT`
+    expect(await stream.send({ type: 'sequence', sql }, 'SELECT parent FROM children')).toEqual(['ok', ['1']])
+  })
+
   it("ignore the setting of the handler's client", async () => {
     const { client, stream } = await start()
     await client.execute(OFF)
@@ -252,6 +309,34 @@ describe('limits', () => {
     { requests: [batch([{ stmt: { sql: 'SELECT 1' }, condition: deep }])] },
   ])('the malformed body %# gets 400', async (body) => {
     expect(await post((await start()).handler, body)).toMatchObject({ status: 400, code: 'MALFORMED_REQUEST' })
+  })
+
+  it('JSON that is nested too deeply or too often gets 400 before it is built', async () => {
+    const { handler, stream } = await start()
+    for (const x of ['['.repeat(256) + ']'.repeat(256), `[${'{},'.repeat(2 ** 21)}0]`])
+      expect(await post(handler, `{"requests":[],"x":${x}}`)).toMatchObject({ status: 400, code: 'MALFORMED_REQUEST' })
+    const condition = Array.from({ length: 63 }).reduce((one) => ({ type: 'and', conds: [one] }), { type: 'is_autocommit' })
+    expect(await stream.send(batch([{ stmt: { sql: `SELECT '\\"${'['.repeat(300)}'` }, condition }]))).toEqual([['ok']])
+  })
+
+  it('reads in a burst share 128 MiB, and results without rows still pass', { tags: ['slow'] }, async () => {
+    const { handler, stream } = await start()
+    const requests = [execute(`SELECT printf('%.${10 * MIB}c', 'x')`), execute('SELECT 1 WHERE 0'), execute('DELETE FROM t')]
+    const unread = Array.from({ length: 16 }, () => begin(handler))
+    const outcomes = unread.map(({ request, response }) => {
+      request.end(JSON.stringify({ requests }))
+      return new Promise((resolve) => (response._write = (chunk) => resolve(JSON.parse(chunk).results.map(brief).slice(0, 3))))
+    })
+    const kinds = ((await Promise.all(outcomes)) as unknown[][]).map(([first, ...others]) => [Array.isArray(first) || first, ...others])
+    expect(kinds).toEqual([...Array(12).fill([true, [], 'ok']), ...Array(4).fill(['RESPONSE_TOO_LARGE', [], 'ok'])])
+    for (const { response } of unread) response.destroy()
+    await Promise.all(unread.map(({ done }) => done))
+    expect((await stream.send(...requests))[0][0]).toHaveLength(10 * MIB)
+  })
+
+  it('a result without rows passes in a response that is full', async () => {
+    const filling = `SELECT printf('%.${16 * MIB - 100}c', 'x') AS a`
+    expect((await (await start()).stream.send(filling, `SELECT 1 AS ${'a'.repeat(100)} WHERE 0`)).slice(1)).toEqual(['ok'])
   })
 
   it('a body over 16 MiB gets 413, by its header or while it arrives', async () => {

@@ -2,7 +2,7 @@ import { defineStreamingFunction } from '@mosaik/functions'
 import { expect, it } from 'vitest'
 import { sqlHandler } from '../../src/http/index.ts'
 import { column, type Pod, withPods } from '../sql/pods.ts'
-import { batch, begin, chain, execute, type Handler, streamOn, token } from './support.ts'
+import { batch, begin, chain, execute, type Handler, post, streamOn, token } from './support.ts'
 
 type World = Parameters<Parameters<typeof withPods>[0]>[0]
 interface Served extends World {
@@ -130,10 +130,117 @@ it('a replica or a client that begins to stop rolls back at once, and begins no 
       await pods[i].network.functions.drain?.()
       expect(await waiting).toEqual(['SQLITE_BUSY', 'SQLITE_BUSY'])
       await expectUnlocked()
-      expect(await streamOn(handlers[i]).send('SELECT 1', 'BEGIN', AUTOCOMMIT)).toEqual([['1'], 'SQLITE_BUSY', false])
+      expect(await streamOn(handlers[i]).send('SELECT 1', 'BEGIN', AUTOCOMMIT)).toEqual([['1'], 'SQLITE_BUSY', true])
       expect(await stream.send(INSERT)).toEqual(['SQLITE_BUSY'])
     }
   }))
+
+it('a BEGIN that fails stops the rest of its request, and leaves its stream in autocommit', () =>
+  withHandlers(async ({ handlers: [a, b], pods, values }) => {
+    await pods[0].network.functions.drain?.()
+    const stream = streamOn(a, b)
+    const later = [INSERT, 'PRAGMA foreign_keys=off', batch(chain('BEGIN', INSERT, 'COMMIT')), 'COMMIT', 'ROLLBACK', INSERT]
+    const busy = 'SQLITE_BUSY'
+    expect(await stream.send('BEGIN', ...later, 'PRAGMA foreign_keys=on')).toEqual([
+      busy,
+      busy,
+      busy,
+      [busy, null, null],
+      busy,
+      'ok',
+      busy,
+      'ok',
+    ])
+    expect(await stream.send('BEGIN', 'BEGIN', 'INSERT INTO t VALUES (2)', 'COMMIT')).toEqual(['ok', 'SQLITE_ERROR', 'ok', 'ok'])
+    expect(await values()).toEqual([2])
+  }))
+
+it('callers that wait behind one forgotten transaction get their turn, each time', { tags: ['slow'] }, () =>
+  withHandlers(async ({ handlers, wait }) => {
+    for (const holder of [...handlers, ...handlers]) {
+      await streamOn(holder).send('BEGIN')
+      const waiting = handlers.map(async (handler) => {
+        const stream = streamOn(handler)
+        const begun = await stream.send('BEGIN')
+        await wait(4_000)
+        return [...begun, ...(await stream.send(INSERT, 'COMMIT'))]
+      })
+      expect((await Promise.all(waiting)).flat()).toEqual(Array(12).fill('ok'))
+    }
+  }),
+)
+
+it.each([0, 1, 3])('a second stall on the node %d fails every waiting BEGIN, and no other writer', { tags: ['slow'] }, (second) =>
+  withHandlers(async ({ handlers, pods, wait, world }) => {
+    await streamOn(handlers[0]).send('BEGIN')
+    const began = world.clock.monotonic()
+    const gone = streamOn(handlers[second] as Handler).send('BEGIN')
+    await wait(7_800)
+    const watching = pods[2].sql.execute(INSERT)
+    // The handlers see only the end of the second stall.
+    await wait(5_200)
+    const large = 'INSERT INTO t VALUES (zeroblob(70000)) RETURNING v'
+    const begins = handlers.map((handler) => streamOn(handler).send('BEGIN'))
+    const writes = handlers.map((handler) => streamOn(handler).send(INSERT, large))
+    const own = pods.map(async ({ sql }) => (await sql.transaction()).commit())
+    expect([await gone, ...(await Promise.all(begins))].flat()).toEqual(['ok', ...Array(4).fill('SQLITE_BUSY')])
+    expect((await Promise.all(writes)).map(([one, rows]) => [one, Array.isArray(rows)])).toEqual(Array(4).fill(['ok', true]))
+    await Promise.all([watching, ...own])
+    expect(world.clock.monotonic() - began).toBeLessThan(15_000)
+  }),
+)
+
+it('a write that is refused for its size passes the turn on, and fails COMMIT on any node', { tags: ['slow'] }, () =>
+  withHandlers(async ({ handlers: [a, b], expectUnlocked, values }) => {
+    const text = (mib: number) => `INSERT INTO t VALUES (length('${'x'.repeat(mib * 2 ** 20)}'))`
+    const repeated = (sql: string, count: number) => [
+      { type: 'store_sql', sql_id: 1, sql },
+      batch(Array.from({ length: count }, () => ({ stmt: { sql_id: 1 } }))),
+    ]
+    for (const requests of [repeated(text(9), 2), repeated(text(1), 65), [{ type: 'sequence', sql: 'DELETE FROM t;'.repeat(262_145) }]]) {
+      const stream = streamOn(a)
+      await stream.send('BEGIN', INSERT)
+      expect((await stream.send(...requests, INSERT)).flat().slice(-2)).toEqual(['SQLITE_TOOBIG', 'SQLITE_TOOBIG'])
+      await expectUnlocked()
+      expect(await post(b, { baton: stream.baton, requests: [execute('COMMIT'), AUTOCOMMIT] })).toMatchObject({
+        results: [
+          { error: { code: 'SQLITE_TOOBIG', message: expect.stringContaining('--sql-restore') } },
+          { response: { is_autocommit: true } },
+        ],
+      })
+    }
+    for (const hasLength of [false, true]) {
+      const stream = streamOn(a)
+      await stream.send('BEGIN', INSERT)
+      const body = JSON.stringify({ baton: stream.baton, requests: [execute(text(16))] })
+      const { request, done } = begin(b, undefined, hasLength ? { 'content-length': `${body.length}` } : {})
+      request.end(body)
+      expect(await done).toMatchObject({ status: 413, text: expect.stringContaining('--sql-restore') })
+      await expectUnlocked()
+      expect(await stream.send('COMMIT')).toEqual(['ERR_UNKNOWN'])
+    }
+    expect(await values()).toEqual([])
+  }),
+)
+
+it('a node without room drops the rows that another node has read for it', { tags: ['slow'] }, () =>
+  withHandlers(async ({ handlers: [a, b] }) => {
+    const stream = streamOn(a, b)
+    await stream.send('BEGIN')
+    for (let i = 0; i < 8; i++) begin(b).request.write(Buffer.alloc(16 * 2 ** 20 - 1_000))
+    const large = 'SELECT zeroblob(10000) UNION ALL SELECT 1'
+    const steps = [large, INSERT, large].map((sql) => ({ stmt: { sql } }))
+    const refused = 'RESPONSE_TOO_LARGE'
+    expect(await stream.send(large, 'SELECT 1 WHERE 0', batch(steps))).toEqual([refused, [], [refused, 'ok', refused]])
+    expect((await post(b, { baton: stream.baton, batch: { steps } }, '/v3/cursor')).entries).toMatchObject([
+      { type: 'step_error', step: 0, error: { code: refused } },
+      { type: 'step_begin', step: 1 },
+      { type: 'step_end', affected_row_count: 1 },
+      { type: 'step_error', step: 2 },
+      { type: 'replication_index' },
+    ])
+  }),
+)
 
 it('a handler that has just started holds streams for the other nodes', () =>
   withHandlers(async ({ handlers: [a], add }) => {

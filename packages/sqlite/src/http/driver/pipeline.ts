@@ -2,6 +2,7 @@
 import { splitStatements } from '../../logic/sql-text.ts'
 import { RESULT_CODES, SqlError } from '../../sql/logic/errors.ts'
 import { ProtocolError } from '../logic/errors.ts'
+import type { Share } from '../logic/room.ts'
 import { type BodyKind, type GivenStep, MAX_STEPS, type SqlSource, type StreamRequest } from '../wire/requests.ts'
 import { batchJson, cursorJson, executeJson, failedJson, okJson, ResultEncoder, type StepJson } from '../wire/responses.ts'
 import { runBatch } from './batch.ts'
@@ -9,8 +10,9 @@ import { describeStatement } from './describe.ts'
 import { notStored, type SqlStream } from './stream.ts'
 
 /** Returns the JSON of each request's result. A request that fails does not stop the later ones. */
-export async function runRequests(stream: SqlStream, requests: readonly StreamRequest[], kind: BodyKind): Promise<string[]> {
-  const encoder = new ResultEncoder(kind)
+export async function runRequests(stream: SqlStream, requests: readonly StreamRequest[], kind: BodyKind, share: Share): Promise<string[]> {
+  const encoder = new ResultEncoder(kind, share)
+  stream.hasBeginFailed = false
   const results: string[] = []
   for (const request of requests)
     results.push(await runRequest(stream, request, encoder, kind).catch((error: Error) => failedJson(encoder.error(error))))
@@ -62,7 +64,10 @@ async function encodedBatch(stream: SqlStream, steps: readonly GivenStep[], enco
 async function runSequence(stream: SqlStream, script: string): Promise<void> {
   const texts = splitStatements(script)
   if (texts.length > MAX_STEPS)
-    throw new SqlError(RESULT_CODES.TOOBIG, `the sequence has ${texts.length} statements, and the limit is ${MAX_STEPS}; split it`)
+    stream.fail(
+      new SqlError(RESULT_CODES.TOOBIG, `the sequence has ${texts.length} statements, and the limit is ${MAX_STEPS}; split it`),
+      texts,
+    )
   const steps = texts.map((source, i): GivenStep => ({
     source,
     args: [],

@@ -6,7 +6,8 @@ import { ProtocolError } from '../logic/errors.ts'
 import { batonText, readBaton, type StreamPlace } from '../wire/batons.ts'
 import { type BodyKind, parseBody, requestsIn } from '../wire/requests.ts'
 import type { Reply } from '../wire/responses.ts'
-import type { StreamTable } from './stream-table.ts'
+import { withoutRows } from '../wire/without-rows.ts'
+import type { StreamCall, StreamTable } from './stream-table.ts'
 
 /** Time for which a node may be missing among the handlers, ms. One that has just started is not yet listed, and one that stops still replies. */
 const GRACE_MS = 1_000
@@ -38,7 +39,15 @@ export class StreamRelay {
   }
 
   /** Returns undefined if the request has not run, because its stream is lost. */
-  async pass(place: StreamPlace, kind: BodyKind, body: Uint8Array, signal?: AbortSignal): Promise<Reply | undefined> {
+  async pass(place: StreamPlace, { kind, signal, share }: StreamCall, body: Uint8Array): Promise<Reply | undefined> {
+    const whole = await this.#call(place, kind, body, signal)
+    if (whole === undefined) return undefined
+    const fitting = whole.length > share.free ? Buffer.from(withoutRows(kind, whole.toString())) : whole
+    share.take(fitting.length)
+    return { status: 200, body: fitting }
+  }
+
+  async #call(place: StreamPlace, kind: BodyKind, body: Uint8Array, signal?: AbortSignal): Promise<Buffer | undefined> {
     const { peer } = place
     if (!isPeerId(peer)) return undefined
     const ending = new AbortController()
@@ -54,7 +63,7 @@ export class StreamRelay {
       const passed: Passed = [batonText({ state: place, areKeysOff: false }), kind, body]
       const pieces: Uint8Array[] = []
       for await (const piece of this.#caller.call(passed, { peer, signal: within })) pieces.push(piece)
-      return pieces.length === 0 ? undefined : { status: 200, body: Buffer.concat(pieces) }
+      return pieces.length === 0 ? undefined : Buffer.concat(pieces)
     } catch (error) {
       if (!isSent || NOT_RUN.includes((error as MosaikError).code)) return undefined
       if (MosaikError.is(error, 'ERR_TOO_LARGE'))
@@ -69,7 +78,7 @@ export class StreamRelay {
   /** Rolls back a stream of another node. That node does so whether the baton is valid or used. */
   abandon(place: StreamPlace): void {
     const { logger } = this.#table.siblings.calls.endpoint
-    withoutContext(() => this.pass(place, 'pipeline', CLOSE_BODY)).catch((error: Error) => logger.debug('%s', error.message))
+    withoutContext(() => this.#call(place, 'pipeline', CLOSE_BODY)).catch((error: Error) => logger.debug('%s', error.message))
   }
 
   #untilListed(peer: string, isListed: boolean, signal?: AbortSignal): Promise<unknown> {
@@ -95,7 +104,12 @@ export class StreamRelay {
 async function* serve(table: StreamTable, [baton, kind, body]: Passed, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   const { state } = readBaton(baton)
   if (typeof state === 'string') return
-  const reply = await table.continue(state, () => ({ kind, requests: requestsIn(parseBody(body), kind), signal }))
-  const bytes = Buffer.from(reply?.body ?? '')
-  for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield bytes.subarray(at, at + PIECE_BYTES)
+  const share = table.room.share()
+  try {
+    const reply = await table.continue(state, () => ({ kind, requests: requestsIn(parseBody(body), kind), signal, share }))
+    const bytes = Buffer.from(reply?.body ?? '')
+    for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield bytes.subarray(at, at + PIECE_BYTES)
+  } finally {
+    share.release()
+  }
 }

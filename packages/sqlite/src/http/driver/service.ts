@@ -1,8 +1,9 @@
 import { withoutContext } from '@mosaik/core/internal'
 import type { Functions } from '@mosaik/functions'
 import { SqlHandle } from '../../sql/driver/client.ts'
+import type { Room, Share } from '../logic/room.ts'
 import { readBaton, type StreamPlace } from '../wire/batons.ts'
-import { batonIn, type BodyKind, parseBody, requestsIn } from '../wire/requests.ts'
+import { batonIn, type BodyKind, leadingBaton, parseBody, requestsIn } from '../wire/requests.ts'
 import type { Reply } from '../wire/responses.ts'
 import { StreamRelay } from './relay.ts'
 import { type StreamCall, StreamTable } from './stream-table.ts'
@@ -30,8 +31,18 @@ export class SqlService {
     siblings.ending.signal.addEventListener('abort', () => this.#table.stop())
   }
 
-  /** Rejects with the error for an HTTP status. `signal` aborts if the caller disconnects. */
-  async run(kind: BodyKind, bytes: Uint8Array, signal: AbortSignal): Promise<Reply> {
+  get room(): Room {
+    return this.#table.room
+  }
+
+  /** Ends the stream of a body that is too large to be read, because some clients keep their baton, and could commit without that body. */
+  refuse(start: Uint8Array): void {
+    const { state } = readBaton(leadingBaton(start))
+    if (typeof state !== 'string') this.#abandon(state)
+  }
+
+  /** Rejects with the error for an HTTP status. `signal` aborts if the caller disconnects. `share` counts the results. */
+  async run(kind: BodyKind, bytes: Uint8Array, signal: AbortSignal, share: Share): Promise<Reply> {
     const body = parseBody(bytes)
     const baton = readBaton(batonIn(body))
     const place = typeof baton.state === 'string' ? undefined : baton.state
@@ -39,7 +50,7 @@ export class SqlService {
     const abandon = (): void => place && this.#abandon(place)
     signal.addEventListener('abort', abandon)
     try {
-      const call: StreamCall = { kind, requests: requestsIn(body, kind), signal }
+      const call: StreamCall = { kind, requests: requestsIn(body, kind), signal, share }
       return (place && (await this.#continue(place, call, bytes))) ?? (await this.#table.runNew(baton, call))
     } catch (error) {
       if (!signal.aborted) abandon()
@@ -52,7 +63,7 @@ export class SqlService {
   }
 
   async #continue(place: StreamPlace, call: StreamCall, bytes: Uint8Array): Promise<Reply | undefined> {
-    return await (this.#isHere(place) ? this.#table.continue(place, () => call) : this.#relay?.pass(place, call.kind, bytes, call.signal))
+    return await (this.#isHere(place) ? this.#table.continue(place, () => call) : this.#relay?.pass(place, call, bytes))
   }
 
   #abandon(place: StreamPlace): void {

@@ -1,5 +1,6 @@
 import { warnOnce, withoutContext } from '@mosaik/core/internal'
 import type { Siblings } from '../../sql/driver/client.ts'
+import { Room, type Share } from '../logic/room.ts'
 import { type Baton, batonText, type StreamPlace } from '../wire/batons.ts'
 import type { BodyKind, StreamRequest } from '../wire/requests.ts'
 import { type Reply, replyOf } from '../wire/responses.ts'
@@ -17,6 +18,8 @@ export interface StreamCall {
   readonly kind: BodyKind
   readonly requests: readonly StreamRequest[]
   readonly signal: AbortSignal
+  /** Counts the results from the moment at which they exist. */
+  readonly share: Share
 }
 
 interface Held {
@@ -31,6 +34,7 @@ interface Held {
 /** The streams of one node, and their batons. */
 export class StreamTable implements StreamHost {
   readonly siblings: Siblings
+  readonly room: Room = new Room()
   isStopping = false
   readonly #held = new Map<string, Held>()
   readonly #running = new Set<SqlStream>()
@@ -42,7 +46,8 @@ export class StreamTable implements StreamHost {
 
   /** Runs a call on a stream that no node holds. Any baton with state stands for a lost one. */
   runNew({ state, areKeysOff }: Baton, call: StreamCall): Promise<Reply> {
-    return this.#run(new SqlStream(this, state !== 'idle', areKeysOff), undefined, call)
+    const loss = state === 'too-large' ? state : 'lost'
+    return this.#run(new SqlStream(this, state === 'idle' ? undefined : loss, areKeysOff), undefined, call)
   }
 
   /** Continues a stream of this node. Runs nothing, and returns undefined, if the baton is unknown, used or expired. */
@@ -70,12 +75,12 @@ export class StreamTable implements StreamHost {
     for (const [id, { turn }] of this.#held) if (turn !== undefined) this.abandon({ id })
   }
 
-  async #run(stream: SqlStream, place: StreamPlace | undefined, { kind, requests, signal }: StreamCall): Promise<Reply> {
+  async #run(stream: SqlStream, place: StreamPlace | undefined, { kind, requests, signal, share }: StreamCall): Promise<Reply> {
     const abandon = (): void => stream.abandon()
     if (signal.aborted) abandon()
     signal.addEventListener('abort', abandon)
     this.#running.add(stream)
-    const results = await runRequests(stream, requests, kind)
+    const results = await runRequests(stream, requests, kind, share)
     this.#running.delete(stream)
     signal.removeEventListener('abort', abandon)
     if (place !== undefined) this.#release(place.id)
@@ -83,7 +88,7 @@ export class StreamTable implements StreamHost {
   }
 
   #keep(stream: SqlStream, last: StreamPlace | undefined): Baton['state'] {
-    if (stream.isLost) return 'lost'
+    if (stream.loss !== undefined) return stream.loss
     if (stream.isAutocommit && stream.texts.size === 0) return 'idle'
     const { id: peer, clock, prng, logger } = this.siblings.calls.endpoint
     const characters = stream.texts.values().reduce((sum, text) => sum + text.length, 0)

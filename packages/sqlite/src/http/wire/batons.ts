@@ -10,8 +10,11 @@ export interface StreamPlace {
   readonly turn: number
 }
 
+/** How a stream has lost its transaction: by a write that was `too-large`, or in any other way. */
+export type Loss = 'lost' | 'too-large'
+
 export interface Baton {
-  readonly state: 'idle' | 'lost' | StreamPlace
+  readonly state: 'idle' | Loss | StreamPlace
   readonly areKeysOff: boolean
 }
 
@@ -24,6 +27,7 @@ export function readBaton(text: string | null): Baton {
   const areKeysOff = text?.endsWith(KEYS_OFF) === true
   const start = areKeysOff ? text.slice(0, -KEYS_OFF.length) : text
   if (start === null || start === 'idle') return { state: 'idle', areKeysOff }
+  if (start === 'too-large') return { state: start, areKeysOff }
   const [, peer, id = '', turn] = HELD.exec(start) ?? []
   return { state: peer === undefined ? 'lost' : { peer, id, turn: Number(turn) }, areKeysOff }
 }

@@ -4,6 +4,9 @@ import { ProtocolError } from '../logic/errors.ts'
 /** Most requests and steps in one body, and most statements in a sequence. One command of 16 MiB holds fewer. */
 export const MAX_STEPS = 262_144
 const MAX_CONDITION_DEPTH = 64
+/** Limits of a body's lists and objects, which take far more memory than their text. Valid requests stay below both. */
+const NESTING = { levels: 256, count: 2 ** 21 }
+const [QUOTE, BACKSLASH, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from('"\\[]{}')
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
 export type BodyKind = 'pipeline' | 'cursor'
@@ -44,7 +47,23 @@ const listAt = (name: string, value: unknown): readonly unknown[] => (Array.isAr
 const textAt = (name: string, value: unknown): string => (typeof value === 'string' ? value : malformed(name, 'a text'))
 const idAt = (value: unknown): number => (Number.isSafeInteger(value) ? (value as number) : malformed('sql_id', 'a whole number'))
 
+function checkNesting(bytes: Uint8Array): void {
+  let levels = 0
+  let count = 0
+  for (let i = 0; i < bytes.length; i++) {
+    const byte = bytes[i]
+    if (byte === QUOTE) {
+      for (i++; i < bytes.length && bytes[i] !== QUOTE; i++) if (bytes[i] === BACKSLASH) i++
+    } else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) levels--
+    else if (byte === OPEN_LIST || byte === OPEN_OBJECT) {
+      if (++levels > NESTING.levels) malformed('the body', `within ${NESTING.levels} levels`)
+      if (++count > NESTING.count) malformed('the body', `within ${NESTING.count} lists and objects`)
+    }
+  }
+}
+
 export function parseBody(bytes: Uint8Array): JsonObject {
+  checkNesting(bytes)
   let body: unknown
   try {
     body = JSON.parse(UTF8.decode(bytes))
@@ -55,6 +74,10 @@ export function parseBody(bytes: Uint8Array): JsonObject {
 }
 
 export const batonIn = ({ baton = null }: JsonObject): string | null => (baton === null ? null : textAt('baton', baton))
+
+/** Finds the baton in the first bytes of a body that is not read, where libSQL's clients put it. */
+export const leadingBaton = (start: Uint8Array): string | null =>
+  /^\s*\{\s*"baton"\s*:\s*"([^"]*)"/.exec(Buffer.from(start.subarray(0, 256)).toString())?.[1] ?? null
 
 /** A cursor is one request of the type `batch`. */
 export function requestsIn(body: JsonObject, kind: BodyKind): StreamRequest[] {

@@ -1,6 +1,7 @@
 /** Writes the JSON of responses. Each result becomes text as soon as its statement has run, so that its size is known. */
 import type { SqlResultSet, SqlValue } from '../../sql/types.ts'
 import { errorFields, ProtocolError } from '../logic/errors.ts'
+import type { Share } from '../logic/room.ts'
 import type { BodyKind } from './requests.ts'
 
 const MAX_RESULTS_BYTES = 16 * 2 ** 20
@@ -27,6 +28,12 @@ export type StepJson = ResultParts | { readonly error: string } | undefined
 export const tooLarge = (limit: string): ProtocolError =>
   new ProtocolError('RESPONSE_TOO_LARGE', `the statement has run, but the results exceed ${limit}; read fewer rows at a time`)
 
+export const noRoom = (): ProtocolError =>
+  new ProtocolError(
+    'RESPONSE_TOO_LARGE',
+    'the statement has run, but its node has 128 MiB of requests and responses under way; read fewer rows at a time, or read them later',
+  )
+
 export const columnsJson = (names: readonly string[], types: readonly string[]): string =>
   JSON.stringify(names.map((name, i) => ({ name, decltype: types[i] === '' ? null : types[i] })))
 
@@ -44,40 +51,43 @@ function valueJson(value: SqlValue): string {
 const lengthOf = (value: SqlValue): number =>
   typeof value === 'string' ? value.length : value instanceof ArrayBuffer ? value.byteLength : 0
 
-/** Encodes the results and errors of one response, within its limit. */
+/** Encodes the results and errors of one response, within its own limit and the room of its node. */
 export class ResultEncoder {
   readonly #rowFrame: number
+  readonly #share: Share
   #left = MAX_RESULTS_BYTES
 
-  constructor(kind: BodyKind) {
+  constructor(kind: BodyKind, share: Share) {
+    this.#share = share
     this.#rowFrame = ROW_FRAME[kind]
   }
 
   /** Counts a text, or throws `RESPONSE_TOO_LARGE`. */
   counted(json: string, frame = 0): string {
     const bytes = Buffer.byteLength(json) + frame
-    this.#checkRoom(bytes)
-    this.#left -= bytes
+    if (bytes > this.#left) throw tooLarge('16 MiB of JSON')
+    this.#take(bytes)
     return json
   }
 
-  /** A result without columns always fits, so that a write or a COMMIT is reported as it was. */
+  /** A result without rows always fits, if necessary without its columns, so that a write or a COMMIT is reported as it was. */
   result({ columns, columnTypes, rows, rowsAffected, lastInsertRowid }: SqlResultSet, wantsRows: boolean): StepJson {
     const counts = `"affected_row_count":${rowsAffected},"last_insert_rowid":${lastInsertRowid === undefined ? null : `"${lastInsertRowid}"`}`
     if (columns.length === 0) return { cols: '[]', rows: [], counts }
     const left = this.#left
+    const hasRows = wantsRows && rows.length > 0
     try {
       const cols = this.counted(columnsJson(columns, columnTypes))
-      return { cols, rows: wantsRows ? rows.map((row) => this.#row(Array.from(row))) : [], counts }
+      return { cols, rows: hasRows ? rows.map((row) => this.#row(Array.from(row))) : [], counts }
     } catch (error) {
-      this.#left = left
-      return this.error(error as Error)
+      this.#take(this.#left - left)
+      return hasRows ? this.error(error as Error) : { cols: '[]', rows: [], counts }
     }
   }
 
   error(error: Error): { readonly error: string } {
     const fields = errorFields(error)
-    if (fields.message.length > SHORT_MESSAGE) this.#left -= Buffer.byteLength(fields.message)
+    if (fields.message.length > SHORT_MESSAGE) this.#take(Buffer.byteLength(fields.message))
     return {
       error: JSON.stringify(this.#left < 0 ? { ...fields, message: fields.message.slice(0, SHORT_MESSAGE).toWellFormed() } : fields),
     }
@@ -85,11 +95,19 @@ export class ResultEncoder {
 
   #row(values: readonly SqlValue[]): string {
     this.#checkRoom(values.reduce<number>((sum, value) => sum + lengthOf(value), 0))
-    return this.counted(`[${values.map(valueJson).join(',')}]`, this.#rowFrame)
+    const json = this.counted(`[${values.map(valueJson).join(',')}]`, this.#rowFrame)
+    this.#checkRoom(0)
+    return json
   }
 
   #checkRoom(bytes: number): void {
     if (bytes > this.#left) throw tooLarge('16 MiB of JSON')
+    if (bytes > this.#share.free) throw noRoom()
+  }
+
+  #take(bytes: number): void {
+    this.#left -= bytes
+    this.#share.take(bytes)
   }
 }
 

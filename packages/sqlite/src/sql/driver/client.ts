@@ -23,6 +23,8 @@ import { WriteOrder } from './write-order.ts'
 /** Time for which a disposed client waits until it has left the queue, ms. */
 const LEAVE_MS = 1_000
 const CROWDED = `the database is locked, and ${MAX_PLACES} writers are waiting already; await some writes before making more`
+const STALLED =
+  'the database is locked: two idle transactions were evicted, and the callers that waited behind them may have gone; repeat the transaction'
 const OUTER_WRITE =
   'a write on the outer handle was made from within a transaction, so each waited for the other, and neither is applied; write with the handle of the transaction (tx)'
 
@@ -145,7 +147,7 @@ export class SqlHandle implements SqlClient {
   }
 
   async transaction(mode?: SqlMode): Promise<SqlTransaction> {
-    const begun = this.#begin(checkedMode(mode), this.#keys.areOff)
+    const begun = this.#begin(checkedMode(mode), this.#keys.areOff, this.#origin.turns !== undefined)
     const mark: { transaction?: OpenTransaction } = {}
     ENCLOSING.enterWith(mark)
     return (mark.transaction = await begun)
@@ -224,11 +226,12 @@ export class SqlHandle implements SqlClient {
     return this.#order.hold(send, () => rehearse(this.#calls, statements))
   }
 
-  async #begin(mode: SqlMode, areKeysOff: boolean): Promise<OpenTransaction> {
+  /** The caller of a sibling's transaction `mayBeGone` when its turn comes. */
+  async #begin(mode: SqlMode, areKeysOff: boolean, mayBeGone = false): Promise<OpenTransaction> {
     const open = this.#open
     if (open === undefined) throw clientClosed()
     if (areKeysOff && mode !== 'read') this.#warnOfKeys()
-    const { writer } = await this.#inTurn((next) => ['begin', next])
+    const { writer } = await this.#inTurn((next) => ['begin', next], mayBeGone)
     const transaction: OpenTransaction = new OpenTransaction(this.#calls, writer, mode, areKeysOff, () => open.delete(transaction))
     open.clear() // only one transaction heads the queue
     open.add(transaction)
@@ -237,20 +240,20 @@ export class SqlHandle implements SqlClient {
     throw clientClosed()
   }
 
-  #inTurn(commandOf: CommandOf): Promise<Served> {
-    if (this.#order.isHolding) return this.#order.hold((since) => this.#serve(commandOf, since))
-    return this.#serve(commandOf, this.#calls.endpoint.clock.monotonic())
+  #inTurn(commandOf: CommandOf, mayBeGone = false): Promise<Served> {
+    if (this.#order.isHolding) return this.#order.hold((since) => this.#serve(commandOf, since, mayBeGone))
+    return this.#serve(commandOf, this.#calls.endpoint.clock.monotonic(), mayBeGone)
   }
 
-  async #serve(commandOf: CommandOf, since: number): Promise<Served> {
-    const served = await this.#waitForTurn(commandOf, since)
+  async #serve(commandOf: CommandOf, since: number, mayBeGone = false): Promise<Served> {
+    const served = await this.#waitForTurn(commandOf, since, mayBeGone)
     if (served.reply !== 'crowded') return served
     this.#turns.onCrowded()
     throw new SqlError(RESULT_CODES.BUSY, CROWDED)
   }
 
   /** Sends a writer's command until it is its turn. The writer gives up its place if that fails. */
-  async #waitForTurn(commandOf: CommandOf, since: number): Promise<Served> {
+  async #waitForTurn(commandOf: CommandOf, since: number, mayBeGone: boolean): Promise<Served> {
     const calls = this.#calls
     const { clock } = calls.endpoint
     const open = this.#open
@@ -266,8 +269,9 @@ export class SqlHandle implements SqlClient {
         const reply = await calls.send(command)
         if (reply !== 'queued' && reply !== 'early') return { reply, writer }
         if (open !== this.#open) throw clientClosed()
-        const turn = await (reply === 'early' ? sleep(clock, POLL_MS) : this.#turns.wait(writer, since))
+        const turn = await (reply === 'early' ? sleep(clock, POLL_MS) : this.#turns.wait(writer, since, mayBeGone))
         if (turn === 'late') break
+        if (turn === 'stalled') throw new SqlError(RESULT_CODES.BUSY, STALLED)
         if (isEnclosed && !enclosing.closed) {
           open.delete(enclosing)
           throw new SqlError(RESULT_CODES.BUSY, OUTER_WRITE)

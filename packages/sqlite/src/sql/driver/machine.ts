@@ -12,7 +12,7 @@ import { isRead } from './statements.ts'
 import { TrialCost } from '../logic/trial-cost.ts'
 import { writerKey, Writers } from '../logic/writers.ts'
 import { type Outcome, POLL_MS, shapeError, type SqlAnswers, type SqlCommand, type SqlQuery, type SqlReply } from '../wire/messages.ts'
-import type { Statement, StatementResult, TrialQuery, Writer } from '../wire/messages.ts'
+import type { Progress, Statement, StatementResult, TrialQuery, Writer } from '../wire/messages.ts'
 import { applyCommand, type SqlState } from './commands.ts'
 import { runRehearsal } from './rehearsal.ts'
 import { compileOne, runEach, runOne } from './run.ts'
@@ -110,6 +110,7 @@ export class SqlMember {
     return this.use((state) => {
       if (query.length === 5) return this.#try(state, query, tally)
       if (query[0] === 'wait') return this.#wait(state, query[1])
+      if (query[0] === 'stalled') return state.writers.stalls.stalledUpTo(query[1]) ?? 0
       if (query[0] === 'places') return state.writers.placesOf(query[1])
       const [type, statements] = query
       const run = (): unknown =>
@@ -159,9 +160,14 @@ export class SqlMember {
   }
 
   async #wait({ writers }: SqlState, writer: Writer): Promise<SqlAnswers['wait']> {
+    let first: Progress | undefined
     await this.#until(() => {
       const turn = writers.turnOf(writer)
-      return turn === 'lost' || turn.ready.includes(writer[1])
+      if (turn === 'lost' || turn.ready.includes(writer[1])) return true
+      const [head, , worked] = turn.head
+      if (first?.[0] !== head) first = turn.head
+      // The waiter counts a second stall from the head's last work, and not from the next poll, so that two stalls take under 15 s.
+      return worked > first[2] && writers.stalls.wasDelayed(head)
     }, POLL_MS)
     return writers.turnOf(writer)
   }

@@ -1,4 +1,4 @@
-import { sleep } from '@mosaik/core'
+import { MosaikError, sleep } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
 import { EVERY_PEER, POLL_MS, type Writer } from '../wire/messages.ts'
 import type { SqlCalls } from './calls.ts'
@@ -15,13 +15,15 @@ const OVERLOAD_MS = 2 * MAX_WAIT_MS
 /** While a client's first waiter has waited for `afterMs`, its new writers join together and its refused ones leave together. */
 const BATCHING = { afterMs: 1_000, everyMs: 250 }
 
-type Turn = 'ready' | 'lost' | 'late'
+type Turn = 'ready' | 'lost' | 'late' | 'stalled'
 
 interface Waiter {
   readonly writer: Writer
   /** Monotonic time of the writer's call. */
   readonly since: number
   readonly patienceMs: number
+  /** Whether its caller may have gone unnoticed, so that it gives up its place after a second stall. */
+  readonly mayBeGone: boolean
   end(turn: Turn | Error): void
 }
 
@@ -51,7 +53,7 @@ export class Turns {
   }
 
   /** Resolves when it is the writer's turn, when it may have lost its place, or when it has waited too long `since` its call. */
-  wait(writer: Writer, since: number): Promise<Turn> {
+  wait(writer: Writer, since: number, mayBeGone: boolean): Promise<Turn> {
     const { clock, prng } = this.#calls.endpoint
     return new Promise((resolve, reject) => {
       const end = (turn: Turn | Error): void => {
@@ -63,7 +65,7 @@ export class Turns {
       }
       const cancel = clock.after(Math.max(0, since + MAX_WAIT_MS - clock.monotonic()), () => end('late'))
       const patienceMs = Math.min(PATIENCE.max, PATIENCE.min - PATIENCE.meanExtra * Math.log(1 - prng.float()))
-      this.#waiting.set(writer[1], { writer, since, patienceMs, end })
+      this.#waiting.set(writer[1], { writer, since, patienceMs, mayBeGone, end })
       if (!this.#isPolling) withoutContext(() => this.#poll()).catch((error: Error) => this.endAll(error))
     })
   }
@@ -85,6 +87,8 @@ export class Turns {
       for (const [number, waiter] of this.#waiting) {
         while (this.#waiting.get(number) === waiter) {
           const turn = await this.#calls.ask(['wait', waiter.writer])
+          const stalled = turn === 'lost' ? await this.#askStalled(waiter.writer) : turn.stalled
+          if (stalled !== undefined) this.#shedStalled(stalled)
           if (turn !== 'lost') for (const ready of turn.ready) this.#waiting.get(ready)?.end('ready')
           if (this.#waiting.get(number) === waiter) {
             if (turn === 'lost') this.endAll(turn)
@@ -95,6 +99,22 @@ export class Turns {
       }
     } finally {
       this.#isPolling = false
+    }
+  }
+
+  /** A member of 0.12 refuses the query. */
+  async #askStalled(writer: Writer): Promise<number | undefined> {
+    if (!this.#waiting.values().some(({ mayBeGone }) => mayBeGone)) return undefined
+    return await this.#calls.ask(['stalled', writer]).catch((error: unknown) => {
+      if (MosaikError.is(error, 'ERR_INVALID_DATUM')) return undefined
+      throw error
+    })
+  }
+
+  #shedStalled(upTo: number): void {
+    for (const [number, waiter] of this.#waiting) {
+      if (number > upTo) break
+      if (waiter.mayBeGone) waiter.end('stalled')
     }
   }
 

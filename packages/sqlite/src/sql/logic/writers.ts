@@ -1,4 +1,5 @@
 import { EVERY_PEER, type Progress, type SqlAnswers, type Writer } from '../wire/messages.ts'
+import { StallMemory } from './stall-memory.ts'
 
 export const MAX_PLACES = 16_384
 const KEPT_MIGRATIONS = 64
@@ -24,6 +25,7 @@ const storedPlace = ({ writer, beats, worked, isTransaction }: Place): StoredPla
  * nothing else changes the database. So its statements give the same results at any member, and again at its commit.
  */
 export class Writers {
+  readonly stalls: StallMemory = new StallMemory()
   readonly #places = new Map<string, Place>()
   #migrations: readonly PastMigration[]
 
@@ -76,6 +78,10 @@ export class Writers {
   evict(writer: Writer, beats: number): void {
     if (this.#places.get(writerKey(writer))?.beats !== beats) return
     const [client] = writer
+    if (this.isLocked && this.#head?.writer[0] === client) {
+      const [head, ...waiters] = Array.from(this.#places.values(), (place) => place.writer)
+      this.stalls.onEviction(head as Writer, waiters)
+    }
     for (const [key, place] of this.#places) if (place.writer[0] === client) this.#places.delete(key)
   }
 
@@ -89,7 +95,8 @@ export class Writers {
       const [client, number] = place.writer
       if (client === writer[0]) ready.push(number)
     }
-    return { ready, head: progressOf(head) }
+    const stalled = this.stalls.stalledUpTo(writer)
+    return { ready, head: progressOf(head), ...(stalled !== undefined && { stalled }) }
   }
 
   /** Returns the first place of each client on a node, in the order of the queue. */

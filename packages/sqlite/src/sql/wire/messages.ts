@@ -60,6 +60,7 @@ export type SqlQuery =
   | readonly [type: 'read' | 'compile', statements: readonly Statement[]]
   | readonly [type: 'rehearse', statements: readonly Statement[]]
   | readonly [type: 'wait', writer: Writer]
+  | readonly [type: 'stalled', writer: Writer]
   | readonly [type: 'places', peer: string]
 
 /** `isLimitOld` is true if the write has exceeded the limit of a command that is no longer recent. */
@@ -72,8 +73,10 @@ export interface SqlAnswers {
   describe: Outcome | 'lost' | 'resend'
   compile: Outcome | 'resend'
   rehearse: Rehearsed | 'resend'
-  /** `ready` has the numbers of the client's writers that may now write. */
-  wait: { readonly ready: readonly number[]; readonly head: Progress } | 'lost'
+  /** `ready` has the numbers of the client's writers that may now write. `stalled` is as below. */
+  wait: { readonly ready: readonly number[]; readonly head: Progress; readonly stalled?: number } | 'lost'
+  /** The number up to which the client's writers have met a second stall, or 0. */
+  stalled: number
   places: readonly Progress[]
 }
 
@@ -115,7 +118,7 @@ const SHAPES = {
   query: new Map<unknown, Fits>([
     ...['try', 'describe'].map((type) => [type, tupleOf(isName, isWriter, areStatements, isName, orNull(areStatements))] as const),
     ...['read', 'compile', 'rehearse'].map((type) => [type, tupleOf(isName, areStatements)] as const),
-    ['wait', tupleOf(isName, isWriter)],
+    ...['wait', 'stalled'].map((type) => [type, tupleOf(isName, isWriter)] as const),
     ['places', tupleOf(isName, isName)],
   ]),
 }

@@ -1,0 +1,20 @@
+import { hasQuestionMark, parameterSlots } from '../../logic/sql-text.ts'
+import { statementsIn } from '../../sql/logic/scanned-texts.ts'
+import { MAX_PARAMETERS } from '../../sql/wire/messages.ts'
+import type { GivenStep } from '../wire/requests.ts'
+import { ProtocolError } from './errors.ts'
+
+/** Returns the error for a parameter that `openSql` would bind to NULL. It refuses a missing name itself. EXPLAIN needs no arguments. */
+export function missingArgument(text: string, args: GivenStep['args']): Error | undefined {
+  if (!/[?:@$#]/.test(text)) return undefined
+  for (const { sql } of statementsIn(text)) {
+    if (/^EXPLAIN\b/i.test(sql)) continue
+    if (Array.isArray(args)) {
+      const { length } = parameterSlots(sql, MAX_PARAMETERS)
+      if (args.length < length) return invalid(`the statement has ${length} parameters and ${args.length} arguments; give one for each`)
+    } else if (hasQuestionMark(sql)) return invalid('the statement has a parameter without a name; give args as a list')
+  }
+  return undefined
+}
+
+const invalid = (message: string): Error => new ProtocolError('ARGS_INVALID', message)
