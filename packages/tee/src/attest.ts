@@ -1,8 +1,9 @@
-import { createWatch, MosaikError, noMetrics, silentLogger } from '@mosaik/core'
+import { createWatch, MosaikError, noMetrics } from '@mosaik/core'
 import type { ApplicationLogger, Clock, Duration, Metrics, Ticket, WaitOptions, Watch } from '@mosaik/core'
-import { check, componentLogger, createScope, HeldTickets, loggerFor } from '@mosaik/core/internal'
+import { check, createScope, HeldTickets } from '@mosaik/core/internal'
 import { systemClock } from '@mosaik/core/system'
 import { holdTicket, keepRenewed, makeTicket } from './driver/ticket-renewal.ts'
+import { hourlyWarnings, teeLogger } from './driver/warnings.ts'
 import { checkNames } from './logic/options.ts'
 import type { CollateralStore, Evidence, QuoteProvider, TicketBoard } from './types.ts'
 import { copyOfEvidence } from './wire/copies.ts'
@@ -18,6 +19,7 @@ export interface AttestOptions extends WaitOptions {
   collateral?: CollateralStore
   /** Clock for renewals, for example `endpoint.clock`. Default: the system clock. */
   clock?: Pick<Clock, 'now' | 'after'>
+  /** Receives a warning when a renewal fails, and then at most hourly. Default: the node's logger, or stderr without a node. */
   logger?: ApplicationLogger
   /** Registry in which renewals are counted, as `mosaik.tee.renewals{result}`. */
   metrics?: Metrics
@@ -63,14 +65,15 @@ export async function attest(board: TicketBoard, options: AttestOptions): Promis
     noteTicket: (id, period) => board.noteTicket?.(id, period),
     removeTicket: (id) => board.removeTicket(id),
   })
+  const clock = options.clock ?? systemClock
   const settings = {
     held,
     board,
     provider,
     lifetime: check.duration('lifetime', options.lifetime, { min: '1s', default: '720m' }),
     collateral: check.having('collateral', options.collateral, ['fetch']),
-    clock: options.clock ?? systemClock,
-    logger: componentLogger(loggerFor(options.logger ?? silentLogger), 'mosaik:tee'),
+    clock,
+    warn: hourlyWarnings<'renewal' | 'collateral'>(teeLogger(options.logger ?? board.endpoint?.logger), clock),
     metrics: options.metrics ?? noMetrics,
   }
   const first = await makeTicket(settings, options)

@@ -403,6 +403,8 @@ export interface QuoteProvider {
 /** The part of `@mosaik/discovery` that `attest` uses. `network.discovery` implements it. */
 export interface TicketBoard {
   readonly me: { readonly peerId: PeerId; readonly networkId: NetworkId }
+  /** @internal The node's endpoint, whose logger is the default. */
+  readonly endpoint?: { readonly logger?: ApplicationLogger }
   /** Without this method, each renewal replaces the previous ticket at once. */
   addTicket?(ticket: Ticket): void
   /** @internal Records the period of a published ticket, for the node's report and metrics. */
@@ -471,6 +473,10 @@ export interface CollateralStoreOptions {
   readonly directory?: string
   /** Clock for expiry and refreshes. Default: the system clock. */
   readonly clock?: Pick<Clock, 'now' | 'after'>
+  /**
+   * Receives a warning when a refresh fails, or when collateral without a source expires within a week, and then at most
+   * hourly. Default: warnings go to stderr.
+   */
   readonly logger?: ApplicationLogger
   /** Registry in which fetches are counted, as `mosaik.tee.collateral.fetches{result}`. */
   readonly metrics?: Metrics

@@ -1,4 +1,4 @@
-import { generateSecretKey, MosaikError, peerIdOf, uniqueId } from '@mosaik/core'
+import { generateSecretKey, MosaikError, peerIdOf, silentLogger, uniqueId } from '@mosaik/core'
 import type { Logger, Ticket } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
 import { attest, readTeeTicket } from '@mosaik/tee'
@@ -73,7 +73,7 @@ it('keeps three tickets on a board that can add them, and gives up a quote that 
   const provider: QuoteProvider = { platform: 'tdx', quote: (data) => (++calls === 2 ? new Promise(() => {}) : mock.quote(data)) }
   const entry = board()
   entry.addTicket = (ticket) => void entry.shown.push(ticket)
-  const attestation = await attest(entry, { provider, clock: world.clock, lifetime: '30m' })
+  const attestation = await attest(entry, { provider, clock: world.clock, lifetime: '30m', logger: silentLogger })
   await world.run('12m')
   expect(entry.shown).toHaveLength(2)
   await world.run('33m')

@@ -7,6 +7,7 @@ import {
   verifySnpReport,
   verifyTdxQuote,
 } from '@mosaik/tee'
+import { silentLogger } from '@mosaik/core'
 import type { Collateral, CollateralSource } from '@mosaik/tee'
 import { createMockTee } from '@mosaik/tee/testing'
 import { describe, expect, it } from 'vitest'
@@ -58,7 +59,7 @@ describe.each([
     const { evidence, verify, collateral } = await setUp()
     const down: CollateralSource = { platform, fetch: () => Promise.reject(new Error('down')) }
     const vendor: CollateralSource = { platform, fetch: async ({ report }) => (inspectEvidence(report), collateral) }
-    await using store = await createCollateralStore({ sources: [down, vendor], clock })
+    await using store = await createCollateralStore({ sources: [down, vendor], clock, logger: silentLogger })
     const report = Buffer.from(evidence.report)
     const fetching = store.fetch({ platform, report })
     report.fill(0)

@@ -30,6 +30,18 @@ describe('the service', () => {
     expect(verifyTdxQuote(evidence.report, { collateral: fetched, now: Date.now(), policy }).status).toBe('UpToDate')
   })
 
+  it('of Intel is asked for the early firmware status only on request', async () => {
+    const tee = createMockTee()
+    const evidence = await tee.provider.quote(REPORT_DATA)
+    await using service = await pcsOf(() => tee.collateral.find(evidence) as TdxCollateral)
+    for (const update of ['standard', 'early'] as const) await intelPcs({ url: service.url, update }).fetch(evidence)
+    expect(service.asked.filter((path) => path.includes('update')).toSorted()).toEqual([
+      '/tdx/certification/v4/qe/identity?update=early',
+      '/tdx/certification/v4/tcb?fmspc=00A06D080000&update=early',
+    ])
+    expect(() => intelPcs({ url: service.url, update: 'next' as never })).toThrow(/update is "next".*early/)
+  })
+
   it('of AMD answers for a chip with its firmware', async () => {
     const tee = createMockTee({ platform: 'snp' })
     const evidence = await tee.provider.quote(REPORT_DATA)
@@ -146,9 +158,9 @@ describe('a store', () => {
   it('refreshes at once what had expired before a restart, and not what is invalid', async () => {
     const { evidence, asked, sourceOn } = await vendorAt(Date.now() - 40 * DAY)
     const clock = { now: Date.now, after: () => () => {} }
-    await using old = await createCollateralStore({ sources: [sourceOn(clock)] })
+    await using old = await createCollateralStore({ sources: [sourceOn(clock)], logger: silentLogger })
     const collateral = (await old.fetch(evidence)) as TdxCollateral
-    await using store = await createCollateralStore({ sources: [sourceOn(clock)], bundle: old.export() })
+    await using store = await createCollateralStore({ sources: [sourceOn(clock)], bundle: old.export(), logger: silentLogger })
     expect([store.find(evidence), asked.length]).toEqual([collateral, 2])
     const broken: CollateralSource = { platform: 'tdx', fetch: async () => ({ ...collateral, tcbInfo: '{}' }) }
     await using wrong = await createCollateralStore({ sources: [broken] })

@@ -1,4 +1,4 @@
-import { createMetrics, peerIdOf, secretKey, uniqueId } from '@mosaik/core'
+import { createMetrics, peerIdOf, secretKey, silentLogger as logger, uniqueId } from '@mosaik/core'
 import type { Ticket } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
 import type { SimWorld } from '@mosaik/core/testing'
@@ -44,7 +44,7 @@ describe.each(['tdx', 'snp'] as const)('for %s', (platform) => {
     await using world = simWorld({ seed: 1 })
     const { clock, evidence, ofDay, sourceOf } = await setUp(world, platform)
     const [cache, vendor, metrics] = [sourceOf(ofDay(-40)), sourceOf(ofDay(0)), createMetrics()]
-    await using store = await createCollateralStore({ sources: [cache, vendor], clock, metrics })
+    await using store = await createCollateralStore({ sources: [cache, vendor], clock, logger, metrics })
     const current = await store.fetch(evidence)
     expect(current).toBe(vendor.answer)
     expect(metrics.text()).toContain('mosaik_tee_collateral_fetches{result="stale"} 1')
@@ -63,10 +63,10 @@ describe.each(['tdx', 'snp'] as const)('for %s', (platform) => {
     await using world = simWorld({ seed: 1 })
     const { clock, evidence, ofDay, sourceOf } = await setUp(world, platform)
     const vendor = sourceOf(ofDay(0))
-    await using before = await createCollateralStore({ sources: [vendor], clock })
+    await using before = await createCollateralStore({ sources: [vendor], clock, logger })
     const current = await before.fetch(evidence)
     await world.run(20 * DAY)
-    await using store = await createCollateralStore({ sources: [vendor], bundle: before.export(), clock })
+    await using store = await createCollateralStore({ sources: [vendor], bundle: before.export(), clock, logger })
     vendor.answer = undefined
     expect([await store.fetch(evidence), await store.fetch(evidence), vendor.calls]).toEqual([current, current, 2])
     await world.run(MINUTE)
@@ -78,8 +78,8 @@ describe.each(['tdx', 'snp'] as const)('for %s', (platform) => {
     await using world = simWorld({ seed: 1 })
     const { clock, provider, ofDay, sourceOf, board, shown, verify } = await setUp(world, platform)
     const vendor = sourceOf()
-    await using collateral = await createCollateralStore({ sources: [vendor], clock })
-    await using _attestation = await attest(board, { provider, collateral, clock })
+    await using collateral = await createCollateralStore({ sources: [vendor], clock, logger })
+    await using _attestation = await attest(board, { provider, collateral, clock, logger })
     await world.run(5 * MINUTE)
     expect(verify).toThrow('add a source or a bundle')
     expect(vendor.calls).toBeOneOf([7, 8, 9, 10]) // The fetches happen after about 0, 10, 30 and 70 s, and then every 50 s.
@@ -96,8 +96,8 @@ describe.each(['tdx', 'snp'] as const)('for %s', (platform) => {
     const { clock, provider, ofDay, sourceOf, board, verify } = await setUp(world, platform)
     const vendor = sourceOf(ofDay(0))
     await world.run(29 * DAY - HOUR)
-    await using collateral = await createCollateralStore({ sources: [vendor], clock })
-    await using _attestation = await attest(board, { provider, collateral, clock })
+    await using collateral = await createCollateralStore({ sources: [vendor], clock, logger })
+    await using _attestation = await attest(board, { provider, collateral, clock, logger })
     await world.run(40 * MINUTE)
     vendor.answer = ofDay(29)
     await world.run(21 * MINUTE)
@@ -110,7 +110,7 @@ it('a store keeps the newer of each part, so a cache cannot bring back an old re
   const { clock, evidence, ofDay, sourceOf } = await setUp(world, 'tdx')
   const [old, current, next] = [-1, 0, 20].map(ofDay) as [TdxCollateral, TdxCollateral, TdxCollateral]
   const cache = sourceOf(current)
-  await using store = await createCollateralStore({ sources: [cache], clock })
+  await using store = await createCollateralStore({ sources: [cache], clock, logger })
   await store.fetch(evidence)
   await world.run(20 * DAY)
   cache.answer = { ...next, pckCrl: old.pckCrl }

@@ -11,9 +11,9 @@ export const collateralCommand: ProgramCommand<{ file: string; out: string; url?
   isLocal: true,
   operands: [fileOperand()],
   flags: [new Option('--out <bundle>', 'file to write').makeOptionMandatory(), urlFlag()],
-  async main({ options, signal, output }) {
+  async main({ options, signal, output, logger }) {
     const { evidence } = await readEvidence(options.file)
-    await using store = await createCollateralStore({ sources: sourcesAt(options.url) })
+    await using store = await createCollateralStore({ sources: sourcesAt(options.url), logger })
     await store.fetch(evidence, { signal })
     await writeFile(options.out, store.export())
     output.say(`wrote ${options.out}, with collateral for ${evidence.platform} machines of this type`)

@@ -50,7 +50,8 @@ async function collateralFor(
   signal: AbortSignal,
 ): Promise<Collateral | undefined> {
   const sources = online === true ? sourcesAt(url) : []
-  await using store = await createCollateralStore({ sources, ...(bundle !== undefined && { bundle: await readBytes(bundle) }) })
+  const logger = { debug() {}, info() {}, warn() {}, error() {} } // the verdict has the collateral's expiry, and follows `--at`
+  await using store = await createCollateralStore({ sources, logger, ...(bundle !== undefined && { bundle: await readBytes(bundle) }) })
   return online === true ? await store.fetch(evidence, { signal }) : store.find(evidence)
 }
 

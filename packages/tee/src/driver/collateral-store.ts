@@ -1,14 +1,17 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Clock, type Logger, type Metrics, MosaikError, noMetrics, silentLogger, type WaitOptions } from '@mosaik/core'
-import { abortable, componentLogger, createScope, loggerFor, type Scope } from '@mosaik/core/internal'
+import { type Clock, type Logger, type Metrics, MosaikError, noMetrics, type WaitOptions } from '@mosaik/core'
+import { abortable, createScope, type Scope } from '@mosaik/core/internal'
 import { systemClock } from '@mosaik/core/system'
-import { collateralKey, lifetimeOf, newerOf } from '../pki/collateral-key.ts'
+import { collateralKey, isTdxCollateral, lifetimeOf, newerOf } from '../pki/collateral-key.ts'
 import type { Collateral, CollateralSource, CollateralStore, CollateralStoreOptions, Evidence } from '../types.ts'
 import { readBundle, writeBundle, type Bundle } from '../wire/collateral.ts'
 import { copyOfCollateral, copyOfEvidence, isUnchanged } from '../wire/copies.ts'
+import { expiryText, hourlyWarnings, teeLogger, type Warn } from './warnings.ts'
 
 const FILE = 'collateral.bundle'
+
+type StoreWarn = Warn<'refresh' | 'source' | 'expiry' | 'cache'>
 
 /**
  * Reads the collateral (vendor certificates and revocation lists) that is cached in `directory`. Creates the directory
@@ -28,13 +31,13 @@ async function readDiskCache(directory: string, logger: Logger): Promise<Bundle>
 }
 
 /** Replaces the cache file atomically. A failure is only logged, because the collateral can be fetched again. */
-async function writeDiskCache(directory: string, bundle: Uint8Array, logger: Logger): Promise<void> {
+async function writeDiskCache(directory: string, bundle: Uint8Array, warn: StoreWarn): Promise<void> {
   const path = join(directory, FILE)
   try {
     await writeFile(`${path}.new`, bundle)
     await rename(`${path}.new`, path)
   } catch (error) {
-    logger.warn('cannot write the cache file %s: %s', path, (error as Error).message)
+    warn('cache', 'cannot write the cache file %s: %s', path, (error as Error).message)
   }
 }
 
@@ -66,6 +69,8 @@ const MAX_ENTRIES = 1024
 const MAX_FETCHING = 4
 /** Minimum time between two refreshes of an entry. */
 const RETRY_AFTER_MS = 60_000
+/** Time before its expiry from which the store warns of collateral that it cannot replace. */
+const EXPIRY_NOTICE_MS = 7 * 86_400_000
 
 export async function openCollateralStore(
   options: CollateralStoreOptions & { readonly sources: readonly CollateralSource[] },
@@ -81,6 +86,7 @@ export async function openCollateralStore(
     }
   }
   if (bundle !== undefined) store.merge(bundle)
+  store.checkFixed()
   return store
 }
 
@@ -90,6 +96,7 @@ class Store implements CollateralStore {
   readonly #directory: string | undefined
   readonly #clock: Pick<Clock, 'now' | 'after'>
   readonly #metrics: Metrics
+  readonly #warn: StoreWarn
   readonly #scope: Scope = createScope()
   readonly #entries = new Map<string, Entry>()
   readonly #fetching = new Map<string, Promise<Entry>>()
@@ -98,11 +105,12 @@ class Store implements CollateralStore {
   #cacheWritten: Promise<void> = Promise.resolve()
 
   constructor(options: CollateralStoreOptions & { readonly sources: readonly CollateralSource[] }) {
-    this.logger = componentLogger(loggerFor(options.logger ?? silentLogger), 'mosaik:tee')
+    this.logger = teeLogger(options.logger)
     this.#sources = options.sources
     this.#directory = options.directory
     this.#clock = options.clock ?? systemClock
     this.#metrics = options.metrics ?? noMetrics
+    this.#warn = hourlyWarnings(this.logger, this.#clock)
   }
 
   /**
@@ -119,10 +127,16 @@ class Store implements CollateralStore {
     }
   }
 
+  /** Warns if collateral that no source refreshes expires soon, and names the entry that expires first. */
+  checkFixed(): void {
+    for (const [key, entry] of [...this.#entries].sort(([, a], [, b]) => a.ends - b.ends)) this.#warnIfFixed(key, entry)
+  }
+
   find(evidence: Evidence): Collateral | undefined {
     if (evidence.platform === 'cca') return undefined
     const key = collateralKey(evidence)
     const entry = this.#entries.get(key)
+    this.#warnIfFixed(key, entry)
     if (this.#isDue(key)) this.#fetchBehind(key, evidence)
     return entry && share(entry)
   }
@@ -133,12 +147,13 @@ class Store implements CollateralStore {
       const entry = this.#entries.get(key)
       return entry !== undefined && this.#clock.now() < entry.ends ? entry : undefined
     }
+    this.#warnIfFixed(key, this.#entries.get(key))
     const entry = valid()
     if (entry !== undefined && (!this.#isDue(key) || !this.#hasSource(evidence))) return share(entry)
     const fetched = this.#fetch(key, evidence).catch((error: unknown) => {
       const current = valid()
       if (current === undefined) throw error
-      this.#warn(key, error)
+      this.#warnOfFailure(key, error)
       return current
     })
     return share(await abortable(fetched, signal))
@@ -161,20 +176,35 @@ class Store implements CollateralStore {
     return this.#clock.now() >= Math.max(this.#entries.get(key)?.refreshAt ?? 0, this.#retryAt.get(key) ?? 0)
   }
 
-  #hasSource(evidence: Evidence): boolean {
+  #hasSource(evidence: Pick<Evidence, 'platform'>): boolean {
     return this.#sources.some(({ platform }) => platform === evidence.platform)
   }
 
   #fetchBehind(key: string, evidence: Evidence): void {
     if (this.#fetching.has(key) || this.#fetching.size >= MAX_FETCHING || !this.#hasSource(evidence)) return
-    this.#scope.spawn(() => this.#fetch(key, evidence).catch((error: unknown) => this.#warn(key, error)))
+    this.#scope.spawn(() => this.#fetch(key, evidence).catch((error: unknown) => this.#warnOfFailure(key, error)))
   }
 
-  #warn(key: string, error: unknown): void {
+  #warnIfFixed(key: string, entry: Entry | undefined): void {
+    if (entry === undefined || this.#hasSource({ platform: isTdxCollateral(entry.collateral) ? 'tdx' : 'snp' })) return
+    this.#warnIfEnding(key, entry, 'replace the bundle, or give the store a source')
+  }
+
+  #warnIfEnding(key: string, { ends }: Entry, advice: string): void {
+    const now = this.#clock.now()
+    if (ends - now > EXPIRY_NOTICE_MS) return
+    const text = 'the newest collateral (vendor certificates and lists) for %s %s, and validators refuse these machines from then on; %s'
+    this.#warn('expiry', text, key, expiryText(ends, now), advice)
+  }
+
+  #warnOfFailure(key: string, error: unknown): void {
     if (this.#scope.signal.aborted) return
-    this.logger.warn(
-      'cannot fetch collateral (vendor certificates and lists) for %s; retrying in %d ms at the earliest: %s',
+    const ends = this.#entries.get(key)?.ends
+    this.#warn(
+      'refresh',
+      'cannot fetch collateral (vendor certificates and lists) for %s; %s; retrying in %d ms at the earliest: %s',
       key,
+      ends === undefined ? 'the store has no copy' : `the store's copy ${expiryText(ends, this.#clock.now())}`,
       RETRY_AFTER_MS,
       String(error),
     )
@@ -200,13 +230,15 @@ class Store implements CollateralStore {
     this.#scope.signal.throwIfAborted()
     const failures: unknown[] = []
     let entry: Entry | undefined
+    let isRenewed = false
     for (const source of this.#sources.filter(({ platform }) => platform === evidence.platform)) {
       try {
         const collateral = await source.fetch(evidence, { signal: this.#scope.signal })
         const toExceed = Math.max(this.#clock.now(), this.#entries.get(key)?.ends ?? 0)
         entry = this.#add(key, collateral)
-        this.#count(entry.ends > toExceed ? 'fetched' : 'stale')
-        if (entry.ends > toExceed) break
+        isRenewed = entry.ends > toExceed
+        this.#count(isRenewed ? 'fetched' : 'stale')
+        if (isRenewed) break
       } catch (error) {
         this.#scope.signal.throwIfAborted()
         this.#count('failed')
@@ -220,15 +252,13 @@ class Store implements CollateralStore {
     // it expires.
     entry.refreshAt = now + Math.max(RETRY_AFTER_MS, (entry.ends - now) / 2)
     this.#keep()
-    for (const error of failures)
-      this.logger.warn('a source of collateral (vendor certificates and lists) for %s has failed: %s', key, String(error))
+    if (failures.length > 0) {
+      const text = "a source of collateral (vendor certificates and lists) for %s has failed; the store's copy %s: %s"
+      this.#warn('source', text, key, expiryText(entry.ends, now), failures.map(String).join('; '))
+    }
     if (now < entry.ends) this.logger.info('fetched collateral (vendor certificates and lists) for %s', key)
-    else
-      this.logger.warn(
-        'the newest collateral (vendor certificates and lists) for %s expired %d ms ago; check the sources and the clock',
-        key,
-        now - entry.ends,
-      )
+    // A caching service that has lost its own source keeps returning the same collateral, without an error.
+    if (!isRenewed) this.#warnIfEnding(key, entry, 'check the sources and the clock')
     return entry
   }
 
@@ -264,7 +294,7 @@ class Store implements CollateralStore {
 
   #keep(): void {
     const directory = this.#directory
-    if (directory !== undefined) this.#cacheWritten = this.#cacheWritten.then(() => writeDiskCache(directory, this.export(), this.logger))
+    if (directory !== undefined) this.#cacheWritten = this.#cacheWritten.then(() => writeDiskCache(directory, this.export(), this.#warn))
   }
 }
 

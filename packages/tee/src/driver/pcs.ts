@@ -14,6 +14,12 @@ export interface IntelPcsOptions extends ServiceOptions {
    * list. Default: Intel's URL if `url` is not set, and otherwise none.
    */
   readonly rootCrlUrl?: string
+  /**
+   * Which firmware status to ask for. `'early'` has an advisory from about the day of its disclosure, and `'standard'`
+   * only after Intel's grace period. Use `'early'` to check hosts, and keep it out of the stores of validators and
+   * `attest`. Default 'standard'.
+   */
+  readonly update?: 'standard' | 'early'
 }
 
 const INTEL = 'https://api.trustedservices.intel.com'
@@ -25,17 +31,18 @@ const DER_SEQUENCE = 0x30
  * Requests contain the machine type, not the machine's identity.
  */
 export function intelPcs(options: IntelPcsOptions = {}): CollateralSource {
-  checkNames('options', options, ['url', 'rootCrlUrl', ...SERVICE_OPTIONS])
+  checkNames('options', options, ['url', 'rootCrlUrl', 'update', ...SERVICE_OPTIONS])
   const url = check.text('url', options.url, { default: INTEL }).replace(/\/$/, '')
   const rootCrlUrl = options.rootCrlUrl ?? (options.url === undefined ? INTEL_ROOT_CRL : `${url}/sgx/certification/v4/rootcacrl`)
+  const isEarly = check.oneOf('update', options.update, ['standard', 'early'], { default: 'standard' }) === 'early'
   const service = new Service(options)
   return {
     platform: 'tdx',
     fetch: async ({ report }: Evidence, { signal }: WaitOptions = {}): Promise<TdxCollateral> => {
       const { fmspc, ca } = tdxMachineType(report)
       const [tcbInfo, identity, pckCrl, rootCrl] = await Promise.all([
-        service.get(`${url}/tdx/certification/v4/tcb?fmspc=${fmspc.toUpperCase()}`, signal),
-        service.get(`${url}/tdx/certification/v4/qe/identity`, signal),
+        service.get(`${url}/tdx/certification/v4/tcb?fmspc=${fmspc.toUpperCase()}${isEarly ? '&update=early' : ''}`, signal),
+        service.get(`${url}/tdx/certification/v4/qe/identity${isEarly ? '?update=early' : ''}`, signal),
         service.get(`${url}/sgx/certification/v4/pckcrl?ca=${ca}&encoding=der`, signal),
         service.get(rootCrlUrl, signal),
       ])

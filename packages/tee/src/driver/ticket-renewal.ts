@@ -1,10 +1,11 @@
-import { type Clock, type Logger, type Metrics, MosaikError, sleep, type Ticket, type WaitOptions } from '@mosaik/core'
+import { type Clock, type Metrics, MosaikError, sleep, type Ticket, type WaitOptions } from '@mosaik/core'
 import { backoff, createScope, deadline, type HeldTickets, renewTickets, type Scope } from '@mosaik/core/internal'
 import { systemPrng } from '@mosaik/core/system'
 import { lifetimeOf } from '../pki/collateral-key.ts'
 import { createTeeTicket, reportDataOf } from '../ticket.ts'
 import type { Collateral, CollateralStore, Evidence, QuoteProvider, TeeClaims, TicketBoard } from '../types.ts'
 import { copyOfEvidence } from '../wire/copies.ts'
+import { expiryText, type Warn } from './warnings.ts'
 
 /** Settings for creating tickets. */
 export interface TicketSettings {
@@ -15,7 +16,7 @@ export interface TicketSettings {
   readonly lifetime: number
   readonly collateral: CollateralStore | undefined
   readonly clock: Pick<Clock, 'now' | 'after'>
-  readonly logger: Logger
+  readonly warn: Warn<'renewal' | 'collateral'>
   readonly metrics: Metrics
 }
 
@@ -64,7 +65,7 @@ async function withCollateral(
   evidence: Evidence,
   options: WaitOptions,
 ): Promise<IssuedTicket> {
-  const { collateral, ends } = await collateralFor(evidence, settings, options)
+  const { collateral, ends } = await collateralFor(claims, evidence, settings, options)
   return { ticket: createTeeTicket(claims, evidence, collateral), claims, evidence, collateralEnds: ends }
 }
 
@@ -73,8 +74,9 @@ async function withCollateral(
  * ticket is created without collateral, since verifiers may have their own source.
  */
 async function collateralFor(
+  claims: TeeClaims,
   evidence: Evidence,
-  { collateral: store, logger }: TicketSettings,
+  { collateral: store, clock, warn }: TicketSettings,
   options: WaitOptions,
 ): Promise<{ readonly collateral?: Collateral; readonly ends: number }> {
   if (store === undefined || evidence.platform === 'cca') return { ends: Infinity }
@@ -83,8 +85,10 @@ async function collateralFor(
     return { collateral, ends: lifetimeOf(collateral).ends }
   } catch (error) {
     options.signal?.throwIfAborted()
-    logger.warn(
-      'the attestation ticket contains no collateral (vendor certificates and lists); only verifiers that have their own collateral will accept it: %s',
+    warn(
+      'collateral',
+      'the attestation ticket contains no collateral (vendor certificates and lists); only verifiers that have their own collateral will accept it. It %s: %s',
+      expiryText(claims.expiresAt, clock.now()),
       String(error),
     )
     return { ends: 0 }
@@ -102,7 +106,7 @@ export async function keepRenewed(
   signal: AbortSignal,
   onPublished: (issued: IssuedTicket) => void,
 ): Promise<void> {
-  const { clock, held, logger, metrics } = settings
+  const { clock, held, warn, metrics } = settings
   const provider = withDeadline(settings, signal)
   const complete = (issued: IssuedTicket): Scope => {
     const scope = createScope()
@@ -121,7 +125,13 @@ export async function keepRenewed(
   }
   const failed = (error: unknown, delay: number): void => {
     metrics.counter('mosaik.tee.renewals', { result: 'failed' }).add()
-    logger.warn('cannot renew the attestation ticket; retrying in %d ms: %s', delay, String(error))
+    warn(
+      'renewal',
+      'cannot renew the attestation ticket, which %s; peers refuse this node from then on; retrying in %d ms: %s',
+      expiryText(held.expiresAt, clock.now()),
+      delay,
+      String(error),
+    )
   }
   await renewTickets({ clock, prng: systemPrng, held, renew, failed }, signal).finally(() => completing.close())
 }
@@ -146,7 +156,7 @@ async function completeCollateral(
   signal: AbortSignal,
   onPublished: (issued: IssuedTicket) => void,
 ): Promise<void> {
-  const { clock, held, lifetime, logger } = settings
+  const { clock, held, lifetime, warn } = settings
   const { claims, evidence } = issued
   const initial = Math.min(lifetime * FIRST_RETRY, FIRST_FETCH_RETRY_MS)
   const max = Math.min(lifetime * LONGEST_RETRY, LONGEST_FETCH_RETRY_MS)
@@ -163,7 +173,12 @@ async function completeCollateral(
       onPublished(next)
     } catch (error) {
       if (signal.aborted || MosaikError.is(error, 'ERR_CLOSED')) return
-      logger.warn('cannot add collateral (vendor certificates and lists) to the attestation ticket: %s', String(error))
+      warn(
+        'collateral',
+        'cannot add collateral (vendor certificates and lists) to the attestation ticket, which %s: %s',
+        expiryText(claims.expiresAt, clock.now()),
+        String(error),
+      )
     }
   }
 }

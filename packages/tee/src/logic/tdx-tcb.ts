@@ -168,6 +168,9 @@ function shown(value: bigint | string | number): string {
   return typeof value === 'bigint' ? `0x${value.toString(16)}` : String(value)
 }
 
+/** An advisory affects all members at once. A restarted member refuses the others, so it cannot get the data back from them. */
+const KEEP_RUNNING = 'do not restart members in memory while they refuse each other, or their data is lost'
+
 /**
  * Checks a platform's patch status against the policy. Refuses with `tcb-status` if the policy does not allow the
  * status. Refuses with `open-advisory` if a security advisory affects the platform and the policy does not accept it.
@@ -177,14 +180,17 @@ export function checkStatus(status: TcbStatus, advisories: readonly string[], { 
   const open = advisories.length === 0 ? '' : `, with open advisories ${advisories.join(', ')}`
   if (status === 'UpToDate') return
   if (!allow.has(status)) {
-    const advice = status === 'Revoked' ? 'no policy can allow this status' : `update the platform, or allow '${status}'`
-    refuseTdx('tcb-status', `the platform's patch status is ${status}${open}; ${advice}`, detail)
+    const advice =
+      status === 'Revoked'
+        ? 'no policy can allow this status'
+        : `allow '${status}' with its advisories in the running members, and then update the platform`
+    refuseTdx('tcb-status', `${KEEP_RUNNING}: the platform's patch status is ${status}${open}; ${advice}`, detail)
   }
   const other = accepted === undefined ? undefined : advisories.find((advisory) => !accepted.has(advisory))
   if (other !== undefined)
     refuseTdx(
       'open-advisory',
-      `the platform's patch status is ${status}, and its open advisory ${other} is not in the policy's advisories`,
+      `${KEEP_RUNNING}: the platform's patch status is ${status}, and its open advisory ${other} is not in the policy's advisories`,
       detail,
     )
 }
