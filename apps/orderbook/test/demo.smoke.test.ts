@@ -33,6 +33,7 @@ it('stops a follower, kills the leader, lets a matcher join, and every sum holds
   // At this rate the traders could be done long before the kill, as they can on a busy machine at any rate.
   const { stdout, stderr, code } = await demo(['--json', '--count', '2500', '--rate', '100000', '--network-id', 'orderbook-test'])
   expect(code, stderr).toBe(0)
+  expect(stderr, 'a busy machine causes other warnings').not.toMatch(/upgrade\(\)|flush\(\)/)
   const lines = stdout.trim().split('\n').map((line) => JSON.parse(line) as Record<string, unknown>) // prettier-ignore
   const summary = lines.find(({ event }) => event === 'summary')
   expect(summary).toMatchObject({ sent: 5_000, accepted: 5_000, replicas: 3, broken: [] })

@@ -50,6 +50,7 @@ class Market {
   readonly world: SimWorld
   readonly matchers: Running<void>[] = []
   readonly fills: Fill[] = []
+  readonly warnings: string[] = []
   #hub: Network | undefined
 
   constructor(seed: number) {
@@ -58,7 +59,8 @@ class Market {
 
   async node(): Promise<Network> {
     this.#hub ??= await this.world.node('market')
-    return this.world.node('market', { discovery: { bootstrap: this.#hub.local.addresses } })
+    const logger = { debug() {}, info() {}, error() {}, warn: (line: string) => void this.warnings.push(line) }
+    return this.world.node('market', { logger, discovery: { bootstrap: this.#hub.local.addresses } })
   }
 
   async matcher(): Promise<Running<void>> {
@@ -177,6 +179,28 @@ it.each(sized([1], [1, 2, 3, 4]))('nothing is lost or taken twice when the leade
       await each.stop()
       expect(each.lastEvent.get('failed')).toBeUndefined()
     }
+  })
+})
+
+it.each([300, 3_000])('traders of %i instructions and an observer close without a warning after the leader has crashed', async (count) => {
+  const market = new Market(7)
+  await using world = market.world
+  await world.run(async () => {
+    for (let i = 0; i < 3; i++) await market.matcher()
+    const observer = await market.observer()
+    await market.until(() => market.leader()?.lastEvent.get('status')?.['voters'] === 3)
+    const trader = await market.trader('ann', count, 200)
+    await market.until(() => market.fills.length > 50)
+    const leader = market.leader() as Running<void>
+    // As with QUIC, the connections end only after some seconds of silence.
+    const others = [...market.matchers, observer, trader].filter((each) => each !== leader)
+    world.partition(
+      [leader.node],
+      others.map(({ node }) => node),
+    )
+    expect(await trader.ended).toMatchObject({ acknowledged: count })
+    await observer.stop()
+    expect(market.warnings.filter((line) => /producer of orderbook\.(?:orders|fills\.again) /.test(line))).toEqual([])
   })
 })
 

@@ -47,9 +47,17 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
       const source = sourceOf(options, output)
       const totals = await runTrader({ ...node, source, emit: printEvents(output), ...(rate !== undefined && { rate }) })
       if (orders !== undefined && totals.sent + totals.takenBefore === 0) logger.warn(`${orders} has no orders, so nothing was sent`)
+      if (totals.takenBefore > 0) logger.warn('%s', skippedWarning(totals.takenBefore, orders))
       printEvents(output)('totals', { ...totals })
     })
   },
+}
+
+/** A new file looks like a repeated one, whose instructions are rightly skipped. So this is only a warning. */
+function skippedWarning(count: number, file: string | undefined): string {
+  const skipped = `skipped ${count} instruction${count === 1 ? '' : 's'} as already taken, because the market has the same trader and sequence number`
+  if (file === undefined) return `${skipped}; to send new ones, give another --name or a higher --count`
+  return `${skipped}. Each file is renumbered from 1: if ${file} has new instructions, append them to the file that was sent before and send that, or use other trader names`
 }
 
 /**

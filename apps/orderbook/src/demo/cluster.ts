@@ -60,6 +60,11 @@ export class DemoCluster {
     return this.#start(name, [ORDERBOOK, role], ['--peers', this.#address, ...flags])
   }
 
+  /** Starts a matcher that switches to the newest rules, because the demo's market never rolls back. */
+  startMatcher(index: number, ...flags: readonly string[]): Child {
+    return this.start(`matcher-${index}`, 'matcher', '--upgrade', ...flags)
+  }
+
   /** The matcher processes (the voters that replicate the order book) that have not been killed. */
   get matchers(): readonly Child[] {
     return this.children.filter(({ name, state }) => name.startsWith('matcher') && state !== 'killed')
@@ -127,7 +132,9 @@ export class DemoCluster {
 
   async #askAllToLeave(): Promise<void> {
     const [bootstrap, ...others] = this.children
-    await Promise.all(others.map((child) => child.leave()))
+    // The leader must outlast the consumers of its fills, or it would close with unconfirmed ones.
+    await Promise.all(others.filter((child) => !this.matchers.includes(child)).map((child) => child.leave()))
+    await Promise.all(this.matchers.map((child) => child.leave()))
     await bootstrap?.leave()
   }
 

@@ -25,7 +25,7 @@ const MISSING_MS = 20_000
  */
 export async function openMarket(cluster: DemoCluster, { rate, seed, signal }: OpenMarketOptions): Promise<void> {
   await cluster.bootstrap()
-  for (let i = 1; i <= MATCHERS; i++) cluster.start(`matcher-${i}`, 'matcher')
+  for (let i = 1; i <= MATCHERS; i++) cluster.startMatcher(i)
   cluster.start('observer', 'observer')
   const flags = ['--count', String(ENDLESS), '--rate', String(rate), '--seed', seed]
   for (const name of ['ann', 'bob']) cluster.start(`trader ${name}`, 'trader', '--name', name, ...flags)
@@ -41,7 +41,7 @@ export async function openMarket(cluster: DemoCluster, { rate, seed, signal }: O
       await pause(MISSING_MS, undefined, { signal })
     }
     const running = cluster.matchers.filter(({ state }) => state === 'running').length
-    for (let missing = MATCHERS - running; missing > 0; missing--) cluster.start(`matcher-${++last}`, 'matcher')
+    for (let missing = MATCHERS - running; missing > 0; missing--) cluster.startMatcher(++last)
   }
 }
 

@@ -40,7 +40,7 @@ const EARLY_SHARE = 0.7
  */
 export async function runScenario(cluster: DemoCluster, { count, rate, seed }: ScenarioOptions): Promise<Result> {
   cluster.say(`bootstrap listens at ${await cluster.bootstrap()}`)
-  for (const i of [1, 2, 3]) cluster.start(`matcher-${i}`, 'matcher', '--check')
+  for (const i of [1, 2, 3]) cluster.startMatcher(i, '--check')
   const observer = cluster.start('observer', 'observer')
   const flags = ['--count', String(count), '--rate', String(rate), '--seed', seed, '--hold-after', String(Math.ceil(count * EARLY_SHARE))]
   const traders = ['ann', 'bob'].map((name) => cluster.start(`trader ${name}`, 'trader', '--name', name, ...flags))
@@ -109,7 +109,7 @@ async function pauseFollower(cluster: DemoCluster): Promise<void> {
 }
 
 async function join(cluster: DemoCluster, taken: () => number): Promise<void> {
-  const matcher = cluster.start('matcher-4', 'matcher', '--check')
+  const matcher = cluster.startMatcher(4, '--check')
   const goal = taken()
   const ms = await cluster.until('matcher-4 to catch up', () => number(matcher.lastEvent('status'), 'instructions') >= goal)
   cluster.say(`matcher-4 has joined and caught up with ${goal} instructions after ${ms} ms`)

@@ -1,7 +1,8 @@
 import { type Clock, sleep } from '@mosaik/core'
-import type { Consumer, Network, Producer } from '@mosaik/node'
+import type { Consumer, Network } from '@mosaik/node'
 import { createOrderBook, type OrderBook } from '../market/order-book.ts'
 import type { Fill } from '../market/types.ts'
+import { LeaderLine } from './leader-line.ts'
 import {
   type MarketAdmission,
   defineViews,
@@ -50,7 +51,7 @@ export async function runObserver(options: ObserverOptions): Promise<void> {
   await using prices = collections.reader(LastPrices)
   await using positions = collections.reader(Positions)
   await using fills = streams.consume(Fills, admission)
-  await using replayRequests = streams.produce(ReplayRequests, admission)
+  await using replayRequests = new LeaderLine(network, ReplayRequests, admission)
   const log = new FillLog()
   const status = (): Record<string, unknown> => ({
     leader: group.leader,
@@ -94,16 +95,18 @@ async function receiveFills(
 async function requestMissingFills(
   clock: Clock,
   log: FillLog,
-  replayRequests: Producer<ReplayRequest>,
+  replayRequests: LeaderLine<ReplayRequest>,
   signal: AbortSignal,
 ): Promise<void> {
+  await replayRequests.online(signal)
   for (;;) {
     await sleep(clock, CHECK_MS, { signal })
     if (!log.isBehind) continue
     const from = log.next
     await sleep(clock, CHECK_MS, { signal }) // the missing fills may still be in transit
     if (log.next !== from) continue
-    if (replayRequests.trySend({ from }).ok) await sleep(clock, ASK_MS, { signal })
+    await replayRequests.send({ from }, signal)
+    await sleep(clock, ASK_MS, { signal })
   }
 }
 

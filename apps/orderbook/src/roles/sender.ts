@@ -1,7 +1,8 @@
 import { type Clock, MosaikError, sleep } from '@mosaik/core'
 import { abortable } from '@mosaik/core/internal'
-import type { Consumer, Producer } from '@mosaik/node'
+import type { Consumer } from '@mosaik/node'
 import type { TraderInstruction } from '../market/types.ts'
+import type { LeaderLine } from './leader-line.ts'
 import { MAX_BATCH_ITEMS, type OrderBatch, type Report } from './protocol.ts'
 import { type AsyncSource, ReadAhead } from './read-ahead.ts'
 import { SendWindow } from './send-window.ts'
@@ -82,7 +83,7 @@ export class OrderSender {
    * Sends until every instruction is acknowledged. If the source throws, rejects with its error once all earlier
    * instructions are acknowledged.
    */
-  async send(orders: Producer<OrderBatch>, signal: AbortSignal): Promise<void> {
+  async send(orders: LeaderLine<OrderBatch>, signal: AbortSignal): Promise<void> {
     const { clock, client, onSend } = this.#options
     const source = new ReadAhead(this.#options.source, WINDOW)
     try {
@@ -92,7 +93,7 @@ export class OrderSender {
       this.#progressAt = this.#rewoundAt = this.#now
       this.#hasWork = !source.isOver()
       if (!this.#hasWork) return
-      await orders.when.online({ signal })
+      await orders.online(signal)
       this.#startedAt = this.#progressAt = this.#rewoundAt = this.#now
       while (this.#window.waiting > 0 || !source.isOver()) {
         this.#fill(source)
@@ -102,7 +103,7 @@ export class OrderSender {
           const [asks, instructions] = [this.#window.asks(MAX_BATCH_ITEMS), this.#window.next(MAX_BATCH_ITEMS)]
           if (asks.length === 0 && instructions.length === 0) break
           onSend(instructions)
-          await orders.send({ client, asks, instructions }, { signal })
+          await orders.send({ client, asks, instructions }, signal)
         }
         await sleep(clock, TICK_MS, { signal })
       }
@@ -127,7 +128,7 @@ export class OrderSender {
    * Watches for a stalled market. Rejects with `ERR_TIMEOUT` if instructions are pending and none is acknowledged for
    * `ACK_TIMEOUT_MS`. The timeout also runs while no leader is consuming orders.
    */
-  async watch(orders: Producer<OrderBatch>, signal: AbortSignal): Promise<void> {
+  async watch(orders: LeaderLine<OrderBatch>, signal: AbortSignal): Promise<void> {
     for (;;) {
       await sleep(this.#options.clock, RESEND_AFTER_MS, { signal })
       const waits = this.#window.waiting > 0 || (this.#hasWork && this.#startedAt === undefined)
@@ -157,7 +158,7 @@ export class OrderSender {
     }
   }
 
-  #checkTakers({ consumers }: Producer<OrderBatch>): void {
+  #checkTakers({ consumers }: LeaderLine<OrderBatch>): void {
     const takers = consumers.map(({ peerId }) => peerId).join()
     if (takers === '' || takers === this.#takers) return
     this.#takers = takers

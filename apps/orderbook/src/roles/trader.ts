@@ -1,6 +1,7 @@
 import { sleep } from '@mosaik/core'
 import type { Network } from '@mosaik/node'
 import type { TraderInstruction } from '../market/types.ts'
+import { LeaderLine } from './leader-line.ts'
 import { Orders, Reports } from './protocol.ts'
 import type { MarketAdmission, Emit } from './protocol.ts'
 import type { AsyncSource } from './read-ahead.ts'
@@ -45,7 +46,7 @@ export async function runTrader(options: TraderOptions): Promise<TraderTotals> {
   const { clock } = network.discovery.endpoint
   const client = network.local.id
   const sender = new OrderSender({ clock, client, source, rate, onSend })
-  await using orders = network.streams.produce(Orders, admission)
+  await using orders = new LeaderLine(network, Orders, admission)
   await using reports = network.streams.consume(Reports, { ...admission, where: { client } })
   await untilOneEnds(
     signal,
