@@ -3,11 +3,11 @@ import { Argument, InvalidArgumentError, Option, type ProgramCommand, type Run }
 import type { CollectionKind } from '@mosaik/collections/internal'
 import type { Duration } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
-import type { Collection } from '@mosaik/node'
+import { type Collection, MosaikError } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
 import { commandNameOf, locateCollection } from '../data/collections/find.ts'
 import type { CollectionState } from '../monitor/index.ts'
-import { outageOf } from '../data/collections/copy.ts'
+import { MAY_BE_STARTING, outageOf } from '../data/collections/copy.ts'
 import { openFound } from '../data/collections/open.ts'
 import { invalidOption } from '../errors.ts'
 import { reportOutages } from '../terminal/outages.ts'
@@ -81,7 +81,7 @@ export function actionCommand<Handle, Flags extends object>({
 /** Throws `ERR_OFFLINE` if the reports show that the database of a collection cannot be used now. */
 export function assertAvailable(client: NetworkClient, found: CollectionState): void {
   const outage = found.database && outageOf(client, found)
-  if (outage !== undefined) throw outage
+  if (outage !== undefined) throw new MosaikError('ERR_OFFLINE', `${MAY_BE_STARTING}. Otherwise ${outage.why}; ${outage.remedy}`)
 }
 
 /** Returns the name, the help text and the operands of a kind's command. */

@@ -94,6 +94,7 @@ it('without a majority, a command fails at once, and a stale backup still works'
     await sleep(world.clock, 10_000)
     const { mosaik } = createScene((name, discovery) => world.node(name, { discovery }))
     await expect(mosaik('map orders get 0')).rejects.toThrow('no majority')
+    await expect(mosaik('map orders set 0 1')).rejects.toThrow(/^the service may be starting, so try again.*no majority.*--stale$/)
     expect((await save({ stale: true, only: ['orders'] })).collections).toMatchObject([{ entries: 1, isStale: true }])
   }),
 )

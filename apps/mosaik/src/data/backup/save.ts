@@ -7,7 +7,16 @@ import { isCutShort } from '../../monitor/collections.ts'
 import type { CollectionState, GroupState, Overview } from '../../monitor/index.ts'
 import type { SideState } from '../../monitor/types.ts'
 import { quoted, sanitize } from '../../terminal/text.ts'
-import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, openedIn, stateIn, firstOf } from '../collections/copy.ts'
+import {
+  type CollectionCopy,
+  copyCollection,
+  copyDatabase,
+  type CopyOptions,
+  openedIn,
+  stateIn,
+  firstOf,
+  MAY_BE_STARTING,
+} from '../collections/copy.ts'
 import { calledIn, isCalled } from '../collections/find.ts'
 import { isWrongKey, retryEarlyTicket, withTicketAdvice } from '../collections/tickets.ts'
 import { type Backup, type Failure, isSavedKind, type SavedCollection, type SavedGroup, type SavedKind } from './file.ts'
@@ -327,7 +336,7 @@ async function copyWith(
     const why = state.rivals.length > 1 ? 'several leaders, whose lineages have not merged yet' : 'no majority of its voters'
     throw new MosaikError(
       'ERR_OFFLINE',
-      `the group has ${why}; run "mosaik group" for details, or save the best remaining copy with --stale`,
+      `the group has ${why}; ${MAY_BE_STARTING}. Otherwise run "mosaik group" for details, or save the best remaining copy with --stale`,
     )
   } catch (error) {
     if (!stale || signal.aborted || MosaikError.is(error, 'ERR_NOT_ALLOWED')) throw error

@@ -163,7 +163,8 @@ async function copyWith<T extends { readonly index: number }>(
       if (!options.stale || signal.aborted || MosaikError.is(error, 'ERR_NOT_ALLOWED')) throw error
     }
   }
-  if (outage !== undefined && !options.stale) throw outage
+  if (outage !== undefined && !options.stale)
+    throw new MosaikError('ERR_OFFLINE', `${outage.why}; ${MAY_BE_STARTING}. Otherwise ${outage.remedy}`)
   return firstOf(replicas, signal, async (replica) => {
     const copy = await read(replica, true)
     if (copy.index === 0)
@@ -172,8 +173,11 @@ async function copyWith<T extends { readonly index: number }>(
   })
 }
 
-/** Returns an error if the reports show that a collection or database has no majority, or several leaders. */
-export function outageOf({ monitor }: NetworkClient, collection: CollectionState): MosaikError | undefined {
+/** Members that are starting have no leader yet, or one each. Their reports look like those of an outage. */
+export const MAY_BE_STARTING = 'the service may be starting, so try again in a few seconds'
+
+/** Describes the outage if the reports show that a collection or database has no majority, or several leaders. */
+export function outageOf({ monitor }: NetworkClient, collection: CollectionState): { why: string; remedy: string } | undefined {
   const state = monitor.overview.value.groups.find(({ id }) => id === collection.group)
   const isSplit = (state?.rivals.length ?? 0) > 1
   if (!isSplit && state?.health !== 'stopped') return undefined
@@ -181,10 +185,10 @@ export function outageOf({ monitor }: NetworkClient, collection: CollectionState
     ? `the ${nounOf(collection)} has split into separate Raft logs (lineages), each with its own leader, which have not merged yet`
     : `the ${nounOf(collection)} has no majority of its voters`
   const isStandalone = collection.kind !== 'database' && collection.database === undefined
-  return new MosaikError(
-    'ERR_OFFLINE',
-    `${why}; run "mosaik group" for details, or save the best remaining copy with ${isStandalone ? '' : 'export or backup '}--stale`,
-  )
+  return {
+    why,
+    remedy: `run "mosaik group" for details, or save the best remaining copy with ${isStandalone ? '' : 'export or backup '}--stale`,
+  }
 }
 
 function nounOf({ kind }: CollectionState): string {
