@@ -182,7 +182,11 @@ it.each(sized([1], [1, 2, 3, 4]))('nothing is lost or taken twice when the leade
   })
 })
 
-it.each([300, 3_000])('traders of %i instructions and an observer close without a warning after the leader has crashed', async (count) => {
+it.each([
+  [300, 'is cut off'],
+  [1_500, 'is cut off'],
+  [600, 'crashes'],
+])('a trader of %i instructions and an observer close without a warning after the leader %s', async (count, fault) => {
   const market = new Market(7)
   await using world = market.world
   await world.run(async () => {
@@ -192,12 +196,9 @@ it.each([300, 3_000])('traders of %i instructions and an observer close without 
     const trader = await market.trader('ann', count, 200)
     await market.until(() => market.fills.length > 50)
     const leader = market.leader() as Running<void>
-    // As with QUIC, the connections end only after some seconds of silence.
-    const others = [...market.matchers, observer, trader].filter((each) => each !== leader)
-    world.partition(
-      [leader.node],
-      others.map(({ node }) => node),
-    )
+    // A partition ends the connections only after some seconds of silence, as a kill does with QUIC.
+    if (fault === 'crashes') market.crash(leader)
+    else world.partition([leader.node])
     expect(await trader.ended).toMatchObject({ acknowledged: count })
     await observer.stop()
     expect(market.warnings.filter((line) => /producer of orderbook\.(?:orders|fills\.again) /.test(line))).toEqual([])
