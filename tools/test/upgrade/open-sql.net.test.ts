@@ -18,7 +18,7 @@ const current = { ...node, ...sqlite }
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 
 it.each([
-  { compatibleWith: undefined, level: 4 },
+  { compatibleWith: undefined, level: 5 },
   { compatibleWith: '0.11', level: 4 },
 ])(
   'members of both releases run one group of openSql, which is upgraded and rolled back, with compatibleWith $compatibleWith',

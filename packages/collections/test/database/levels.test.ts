@@ -62,14 +62,17 @@ it('each collection lowers its own records for a merge', () => {
   ])
 })
 
-it.each(['0.5', '0.6', '0.7', '0.8', '0.9', '0.10', '0.11', '0.12'])('a database works with compatibleWith %s', async (compatibleWith) => {
-  await using sim = simWorld({ seed: 1 })
-  const groups = createGroups(await createDiscovery(await sim.endpoint('levels')), { compatibleWith })
-  const db = openDatabase(createCollections(groups), 'shop', { consensus: 'fast' })
-  const map = db.writer(defineMap('m'))
-  await sim.run(map.insert('k', 1))
-  expect([map.get('k'), db.group.level]).toEqual([1, 2])
-})
+it.each(['0.5', '0.6', '0.7', '0.8', '0.9', '0.10', '0.11', '0.12', '0.13'])(
+  'a database works with compatibleWith %s',
+  async (compatibleWith) => {
+    await using sim = simWorld({ seed: 1 })
+    const groups = createGroups(await createDiscovery(await sim.endpoint('levels')), { compatibleWith })
+    const db = openDatabase(createCollections(groups), 'shop', { consensus: 'fast' })
+    const map = db.writer(defineMap('m'))
+    await sim.run(map.insert('k', 1))
+    expect([map.get('k'), db.group.level]).toEqual([1, 2])
+  },
+)
 
 it('a command cannot be declared with a level that this release lacks', () => {
   expect(() => declare([], { role: WRITE, level: MAX_LEVEL + 1, grows: 'never', result: 'plain' }, () => {})).toThrow('level.ts')

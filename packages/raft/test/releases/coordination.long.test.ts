@@ -55,7 +55,7 @@ describe.each<[string, Join]>([
   ['WorkQueue', jobs],
   ['Topic', events],
   ['Map with ttl', links],
-])('a %s of 0.11.0 at level 1', (kind, join) => {
+])('a %s of 0.12.0 at level 1', (kind, join) => {
   it.each(sized(['disk'], ['memory', 'disk']))('is upgraded and rolled back member by member, %s', (storage) =>
     play(kind, storage, join, async (group) => {
       const places = await group.begin(heldBack)

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { current, journal, MixedGroup, previous, unpromising } from './mixed.ts'
+import { current, journal, MixedGroup, previous } from './mixed.ts'
 
 const HOP = 10
 const SYNC = 100
@@ -38,14 +38,11 @@ async function costOf({ run }, world) {
 
 it.each([
   ['three voters', 2, [current, current, current]],
-  ['three voters, of which the third runs 0.10.0', 2, [current, current, unpromising]],
-  ['a follower of 0.10.0', 4, [current, unpromising, current]],
-  ['a leader of 0.10.0', 4, [unpromising, current, current]],
-  ['a follower of 0.11.0', 2, [current, previous, current]],
-  ['a leader of 0.11.0', 2, [previous, current, current]],
+  ['a follower of 0.12.0', 2, [current, previous, current]],
+  ['a leader of 0.12.0', 2, [previous, current, current]],
   ['compatibleWith 0.10', 2, [current, current, current].map(held)],
-  ['compatibleWith 0.10 and a follower of 0.11.0', 4, [current, previous, current].map(held)],
-  ['compatibleWith 0.10 and a leader of 0.11.0', 4, [previous, current, current].map(held)],
+  ['compatibleWith 0.10 and a follower of 0.12.0', 2, [current, previous, current].map(held)],
+  ['compatibleWith 0.10 and a leader of 0.12.0', 2, [previous, current, current].map(held)],
   ['five voters', 4, [current, current, current, current, current]],
 ])("with %s, a follower's write takes one sync and %d hops", { tags: ['slow'] }, (_, hops, programs) =>
   withVoters(programs, async ([, follower], world) => expect(await costOf(follower, world)).toEqual({ syncs: 1, hops })),
@@ -53,9 +50,9 @@ it.each([
 
 it.each([
   ['the leader', 0],
-  ['a follower of 0.10.0', 2],
+  ['another follower', 2],
 ])('a strong read at %s sees a write that only a distant follower knows to be committed', (_, reader) =>
-  withVoters([current, current, unpromising], async (places, world) => {
+  withVoters([current, current, previous], async (places, world) => {
     const [leader, far, near] = places
     world.shapePath(leader.endpoint, far.endpoint, { latency: 8 * HOP })
     near.disk.shape({ writeLatency: 10 * SYNC })

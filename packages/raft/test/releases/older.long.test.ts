@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { KINDS } from './kinds.ts'
-import { current, levelOne, levelTwo, previous, released, ungathered, unpromising, unstamped, withClients } from './mixed.ts'
+import { current, discarding, levelOne, levelTwo, previous, released, ungathered, unpromising, unstamped, withClients } from './mixed.ts'
 import { release } from './released.ts'
 import { diverge, MANY, play, running } from './upgrade.ts'
 
@@ -32,7 +32,7 @@ describe.each([
       expect(run.group.leader).toBeUndefined()
       expect(c.warnings.filter((text) => ADVICE.test(text) && text.includes('lines: the member'))).toHaveLength(2)
       await group.write(a, 'meanwhile', 1)
-      for (const program of [levelOne, levelTwo, withClients, release('0.9.0'), unpromising, previous, current]) {
+      for (const program of [levelOne, levelTwo, withClients, release('0.9.0'), unpromising, discarding, previous, current]) {
         for (const place of [c, b, a]) {
           await group.replace(place, program, 'closed')
           await group.settled()

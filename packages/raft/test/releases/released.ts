@@ -61,6 +61,7 @@ const COMMITS: Readonly<Record<string, string>> = {
   '0.9.0': '344bdd8f',
   '0.10.0': '960b1ee9',
   '0.11.0': '66a0e450',
+  '0.12.0': 'cb09f2ac',
 }
 
 /** Loads a release that `bundle.ts` has packed, by its version or its commit. */

@@ -1,7 +1,7 @@
 /** A lineage without a leader meets one of the other release, in a group whose moves discard commands. */
 import { expect, it } from 'vitest'
 import { Journal } from '../group/world.ts'
-import { current, previous, RETAINED, unpromising } from './mixed.ts'
+import { current, discarding, previous, RETAINED } from './mixed.ts'
 import { play, running } from './upgrade.ts'
 
 /** Lets one member write alone and stops it. Then three others write, and `work` runs. */
@@ -30,8 +30,8 @@ function withStray(strayRuns, strayLines, servingRuns, servingLines, work) {
 const wordsOf = (place) => [...new Set(place.run.lines().map((line) => line.split(' ')[0]))]
 
 it.each([
-  ['0.10.0', unpromising],
-  ['0.11.0', previous],
+  ['0.11.0', discarding],
+  ['0.12.0', previous],
 ])('a stray that would win keeps its data beside members of %s, which can restart, and then be upgraded', { tags: ['slow'] }, (_, older) =>
   withStray(current, 60, older, 30, async (group, stray, serving) => {
     await group.world.run(10_000)
@@ -48,8 +48,8 @@ it.each([
   }),
 )
 
-it('a stray of the older release that would lose joins the members of the other', () =>
-  withStray(previous, 30, current, 60, async (group, stray) => {
+it('a stray of 0.11.0 that would lose joins the members of the other', () =>
+  withStray(discarding, 30, current, 60, async (group, stray) => {
     await group.until('joined', () => wordsOf(stray).includes('serving'))
     expect(group.places.map(wordsOf)).toEqual(Array(4).fill(['serving']))
   }))

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { bare, data, messages } from '../arbitraries.ts'
 import { current, previous, unpromising } from './mixed.ts'
 
-it('release 0.11.0 reads the messages of this version, and writes them the same', () => {
+it('release 0.12.0 reads the messages of this version, and writes them the same', () => {
   fc.assert(
     fc.property(messages, (message) => {
       const bytes = current.messages.encodeMessage(message)
@@ -14,7 +14,7 @@ it('release 0.11.0 reads the messages of this version, and writes them the same'
   )
 })
 
-it('release 0.11.0 reads the entries of this version, and writes them the same', () => {
+it('release 0.12.0 reads the entries of this version, and writes them the same', () => {
   fc.assert(
     fc.property(data, (one) => {
       const bytes = current.entries.encodeEntryData(one)
