@@ -80,7 +80,7 @@ export interface ReplicaStatus {
   readonly fork: Index | null
   /** Present if the lineage has inherited entries that were not known to be committed. See `Lineage`. */
   readonly uncommitted?: readonly [shared: Index, forkTerm: Term]
-  /** The forks that have led to this lineage, oldest first. Absent if there are none, and in release 0.9. */
+  /** The forks that have led to this lineage, oldest first. Absent if there are none. */
   readonly forks?: readonly Fork[]
   /** Present if the replica has the option `resubmit`. */
   readonly resubmits?: true

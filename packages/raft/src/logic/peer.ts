@@ -144,16 +144,6 @@ export interface Absence {
   rulesVersion?: number | undefined
 }
 
-/**
- * Whether a peer is known to run a release before the one that added `level`. A member of 0.11.0 that `compatibleWith` holds
- * below `level` counts as one too, since it sends no `releaseLevel`.
- */
-export function runsReleaseBefore(peer: Peer, level: number): boolean {
-  if (peer.introduction === undefined) return false
-  const { releaseLevel } = peer.introduction
-  return releaseLevel === undefined ? isOlder(peer, level) : releaseLevel < level
-}
-
 /** Whether a member has announced that it cannot apply `level`, because of its release or of `compatibleWith`. */
 export function isOlder(member: Peer | Absence | undefined, level: number): boolean {
   return member?.version !== undefined && member.version < versionOfLevel(level)

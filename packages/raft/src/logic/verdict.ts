@@ -4,10 +4,9 @@
  */
 import type { PeerId } from '@mosaik/core'
 import { isVoter, majorityOf } from './configuration.ts'
-import { LEVEL_OF_RELEASE } from './level.ts'
 import { isOfOtherLineage } from './membership/reachability.ts'
 import type { MigrationReport } from './messages.ts'
-import { type Peer, runsReleaseBefore } from './peer.ts'
+import type { Peer } from './peer.ts'
 import { hasQuorumOf, isVoterPeer, type State } from './state.ts'
 import type { Index } from './types.ts'
 
@@ -21,7 +20,7 @@ export function announceMigration(s: State, report: MigrationReport): void {
   s.mustSendHello = true
 }
 
-/** Counts the reports on the `rules` entry at `index`. A member of release 0.10 sends none, and counts as a success. */
+/** Counts the reports on the `rules` entry at `index`. */
 export function tallyMigrations(s: Readonly<State>, index: Index): MigrationTally {
   const reportOf = (peer: Peer): MigrationReport | undefined => {
     const report = isOfOtherLineage(s, peer) ? undefined : peer.introduction?.migration
@@ -32,7 +31,7 @@ export function tallyMigrations(s: Readonly<State>, index: Index): MigrationTall
     const failure = reportOf(peer)?.failure
     if (failure !== undefined) return { outcome: 'failed', peerId: peer.id.peerId, failure }
   }
-  const hasWorked = (peer: Peer): boolean => reportOf(peer) !== undefined || runsReleaseBefore(peer, LEVEL_OF_RELEASE['0.11'])
+  const hasWorked = (peer: Peer): boolean => reportOf(peer) !== undefined
   const voters = peers.filter((peer) => isVoterPeer(s, peer))
   const successes = Number(isVoter(s.log.configuration, s.options.me)) + voters.filter(hasWorked).length
   if (successes < majorityOf(s.log.configuration) || !hasQuorumOf(s, hasWorked)) return { outcome: 'open' }

@@ -76,7 +76,7 @@ export class StuckEntries implements EntryWatch {
     if (damage !== undefined && !this.#mayReject(this.#poll.name.index))
       return `${entry} meets damage in its state, but may have been acknowledged, so it waits for a member that has passed that entry. If none is left, restore a backup, or give the entry up with MOSAIK_REJECT_ENTRY=${formatEntryName(this.#poll.name)}: ${damage.message}`
     if (damage !== undefined)
-      return `${entry} meets damage in its state, so it waits until a member has passed that entry, or ${awaited} have met the damage too; replace a lost member. Members of release 0.10 need MOSAIK_REJECT_ENTRY=${formatEntryName(this.#poll.name)}: ${damage.message}`
+      return `${entry} meets damage in its state, so it waits until a member has passed that entry, or ${awaited} have met the damage too; replace a lost member: ${damage.message}`
     return `it rejects ${entry} once ${awaited} have answered; start each with the same MOSAIK_REJECT_ENTRY, and replace a lost one`
   }
 

@@ -59,7 +59,7 @@ export interface LineageSummary {
   readonly canUpgrade?: boolean
   /** Highest level that the lineage has or that its voters allow. */
   readonly maxLevel: number
-  /** Index of the backup from which the lineage or an ancestor has started. Releases before 0.10 omit it. */
+  /** Index of the backup from which the lineage or an ancestor has started. */
   readonly backupIndex?: Index
 }
 

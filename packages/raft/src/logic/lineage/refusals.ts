@@ -1,7 +1,5 @@
 /** Keeps `MergeState.refused`, the lineages that this member does not join. `give-way.ts` says what those lineages do then. */
-import { LEVEL_OF_RELEASE } from '../level.ts'
 import { isOfOtherLineage } from '../membership/reachability.ts'
-import { isOlder } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { LineageId } from '../types.ts'
 import { mayLeaveFor, peersIn } from './conflict.ts'
@@ -26,21 +24,13 @@ export function reviewConflicts(s: State): void {
     setRefused(s, other, !mayLeaveFor(s, other))
 }
 
-/** Forgets a refusal when its lineage is gone, or when this one has a leader that can merge. Tells older members of those that stay. */
+/** Forgets a refusal when its lineage is gone, or when this one has a leader that can merge. */
 export function reviewRefusals(s: State): void {
   const isLed = s.leader !== undefined && s.ended === undefined
   for (const other of s.merge.refused) {
     if (peersIn(s, other).length === 0 || (isLed && !keepsCommands(s))) setRefused(s, other, false)
   }
   reviewConflicts(s)
-  if (isLed) return
-  // Release 0.10 does not read `refuses`, and is not ready while a peer may join. It expects that of no peer that is leaving.
-  for (const peer of s.peers.values()) {
-    const { lineage, contents } = peer.introduction ?? {}
-    // A later release with `compatibleWith` sends `contents`. Two such members would answer each other without end.
-    if (lineage !== undefined && contents === undefined && s.merge.refused.has(lineage) && isOlder(peer, LEVEL_OF_RELEASE['0.11']))
-      s.out.send(peer.id.peerId, { type: 'departure', isLeaving: true }, 'nothing')
-  }
 }
 
 /** Repeats the `hello` while the log grows, at most once per `period`, because the members of other lineages judge by it. */

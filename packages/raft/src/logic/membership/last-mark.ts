@@ -8,7 +8,7 @@ import { reachesQuorum } from './reachability.ts'
 import { stayingPeers } from './successors.ts'
 
 // A member with a machine on disk leaves at a committed mark, so that its next release has nothing to replay. Its
-// announcement is its request for that mark. A leader of release 0.9 appends one within 1.5 s of any change.
+// announcement is its request for that mark.
 
 /** Whether the log has changes to a machine on disk behind its last committed mark. */
 function hasUnmarkedChanges({ log, options, snapshot, commit }: State): boolean {

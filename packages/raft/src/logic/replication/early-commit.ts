@@ -1,7 +1,6 @@
 import { commitTo } from './commit.ts'
 import { countDurable } from '../configuration.ts'
-import { LEVEL_OF_RELEASE } from '../level.ts'
-import { type Peer, runsReleaseBefore } from '../peer.ts'
+import type { Peer } from '../peer.ts'
 import type { Progress } from './progress.ts'
 import { isMajorityWith, type Leadership, type State } from '../state.ts'
 import type { Index } from '../types.ts'
@@ -35,10 +34,10 @@ export function promiseOnReceipt(s: State, peer: Peer, end: Index): Index | unde
 
 /**
  * Notes that callers at `peer` wait for the end of the log. Only such a follower gets a promise after the sync, because each
- * one costs a message. Release 0.10 ignores it, and would then miss the commit index.
+ * one costs a message.
  */
 export function noteForwarded(s: State, peer: Peer): void {
-  if (peer.progress === undefined || runsReleaseBefore(peer, LEVEL_OF_RELEASE['0.11'])) return
+  if (peer.progress === undefined) return
   if (countDurable(s.log.configuration) > 0) peer.progress.awaited = s.log.lastIndex
 }
 
