@@ -56,7 +56,11 @@ export function openVault(network: Network, attestation: Attestation, { publicKe
     current = list
   }
   const follow = () => take(read(accepted.get() ?? firstList))
-  accepted.listen(follow)
+  let hasCaughtUp = false
+  accepted.listen(() => {
+    hasCaughtUp ||= accepted.isOnline
+    if (hasCaughtUp) follow()
+  })
 
   /** Returns a list that is this guest's present one, or newer. */
   function readRecent(signed: SignedList): Required<List> {
