@@ -24,14 +24,11 @@ it('every metric in the sources has a help text', () => {
   expect(missing, 'add them to packages/core/src/metrics/built-in.ts').toEqual([])
 })
 
-it('every metric of a real node is in the reference', () => {
-  // A row gives one name in full, and may give only the ends of similar names: `mosaik.a.sent`, `.received`.
-  const lines = read('docs/reference/metrics.md').split('\n')
-  const rows = lines.map((line) => matches(line, /`((?:mosaik)?\.[\w.]+)[`{]/g)).filter((row) => row.length > 0)
-  const isIn = (row: string[], name: string): boolean =>
-    row.some((end) => name.endsWith(end) && row.some((whole) => whole.startsWith(name.slice(0, -end.length))))
-  const real = names.filter((name) => !builtInMetrics.get(name)?.help.includes('simulated'))
-  expect(real.filter((name) => !rows.some((row) => isIn(row, name)))).toEqual([])
+it('the reference lists the metrics of a real node in full, with their kinds', () => {
+  const rows = read('docs/reference/metrics.md').matchAll(/^\| (`mosaik\..*?) \| (\w+) \|/gm)
+  const listed = Array.from(rows, ([, cell, kind]) => matches(cell, /`([\w.]+)/g).map((name) => `${name} ${kind}`)).flat()
+  const real = [...builtInMetrics].filter(([, { help }]) => !help.includes('simulated')).map(([name, { kind }]) => `${name} ${kind}`)
+  expect(listed.toSorted()).toEqual(real.toSorted())
 })
 
 it('every metric in the alert rules exists, and counters appear under both of their names', () => {

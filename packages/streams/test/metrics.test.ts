@@ -51,11 +51,8 @@ test('items are counted once, gauges count what is open', () =>
     for (const metrics of [here, there]) expect(metrics.text()).not.toContain('stream=')
   }))
 
-/** Expands abbreviated names: `a.b.c`, `.d` gives a.b.c and a.b.d; `a.b.c`, `.d.e` gives a.b.c and a.d.e. */
 function names(cell: string): string[] {
-  const [first = '', ...more] = Array.from(cell.matchAll(/`([^`]+)`/g), ([, name]) => name ?? '')
-  const parts = first.split('.')
-  return [first, ...more.map((end) => (end.startsWith('.') ? [...parts.slice(0, 1 - end.split('.').length), end.slice(1)].join('.') : end))]
+  return Array.from(cell.matchAll(/`([^`]+)`/g), ([, name]) => name ?? '')
 }
 
 test('the reference lists every metric, with its kind', () =>

@@ -64,6 +64,8 @@ const GAUGES = {
   'groups.raft.conflicts': "Lineages that are in conflict with this member's, and stay apart until an operator chooses one.",
   'groups.raft.apart': 'Running nodes of the group that the leader has had no bond with for 30 s. 0 on members that do not lead.',
   'collections.bytes': 'Memory that the collection takes, as memoryLimit counts it.',
+  'collections.database.size': 'Collections in a database.',
+  'collections.database.bytes': 'Memory that the collections of a database take, as memoryLimit counts it.',
   'collections.memory.limit_bytes': "The node's memoryLimit, or 0 without a limit.",
   'collections.memory.used_ratio': "Share of the node's memory limit that its collections take. From 1 on, they cannot grow.",
   'collections.info': 'Always 1. Its labels give the name and kind of a collection.',
