@@ -6,6 +6,7 @@ const page = read('docs/reference/configuration.md')
 /** The sections of the page, each with the interface whose options it lists. */
 const SECTIONS: readonly (readonly [heading: string, name: string, source: string])[] = [
   ['Network', 'NetworkOptions', 'packages/node/src/types.ts'],
+  ['Groups of a node', 'GroupsOptions', 'packages/raft/src/types.ts'],
   ['Discovery', 'DiscoveryOptions', 'packages/discovery/src/types.ts'],
   ['DHT', 'DhtOptions', 'packages/discovery/src/types.ts'],
   ['Stream definition', 'StreamDefaults<T>', 'packages/streams/src/types.ts'],
