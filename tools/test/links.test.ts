@@ -12,8 +12,8 @@ it('pages link only to files and headings that exist', { tags: ['slow'] }, () =>
   expect(deadLinks(root, pages)).toEqual([])
 })
 
-it('every page of docs can be reached from the README', () => {
-  const reached = new Set(['README.md'])
+it('every page of docs can be reached from the README or the repository map', () => {
+  const reached = new Set(['README.md', 'AGENTS.md'])
   for (const page of reached) for (const link of links) if (link.page === page) reached.add(link.file)
   expect(pages.filter((page) => page.startsWith('docs/') && !reached.has(page))).toEqual([])
 })
@@ -28,7 +28,7 @@ it('the pages of the package mosaik link only to files that it has', () => {
   const isPacked = (file) => isBelow(inside, file) && !isBelow(outside, file)
   expect(
     links.filter(({ page, file }) => isPacked(page) && !isPacked(file)).map(({ page, target }) => `${page}: ${target}`),
-    'add a linked page to "files" in package.json, and name a source file by its path in backticks instead of a link',
+    'add a linked page for users to "files" in package.json, and name any other file by its path in backticks instead of a link',
   ).toEqual([])
 })
 

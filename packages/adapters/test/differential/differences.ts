@@ -1,6 +1,6 @@
 import { read } from '../../../../tools/test/workspace.ts'
 
-const rows = read('docs/adapters/differences.md').matchAll(/^\| (.+?) \| (.+?) \| .+ \| .+ \|$/gm)
+const rows = read('docs/reference/adapters.md').matchAll(/^\| (.+?) \| (.+?) \| .+ \| .+ \|$/gm)
 const listed = new Set(Array.from(rows, ([, adapter, subject]) => `${adapter}: ${subject}`.replaceAll('`', '')))
 
 /**
