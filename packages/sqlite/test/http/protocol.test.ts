@@ -102,6 +102,7 @@ describe('statements', () => {
     expect(await stream.send(batch(chain(OFF, 'INSERT INTO t VALUES (?)')))).toEqual([['ok', 'ARGS_INVALID']])
     const enough = execute("SELECT ?1 + ?1 + length('?') AS a$b -- :c", { args: [value] })
     expect(await stream.send(enough, 'EXPLAIN QUERY PLAN SELECT ?')).toEqual([['3'], [expect.any(String)]])
+    expect(await stream.send(execute('SELECT :a + ?1', { named_args: [{ name: 'a', value }] }))).toEqual([['2']])
     expect(await column(client, 'SELECT v FROM t UNION ALL SELECT ?')).toEqual([null])
   })
 

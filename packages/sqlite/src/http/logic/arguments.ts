@@ -1,4 +1,4 @@
-import { hasQuestionMark, parameterSlots } from '../../logic/sql-text.ts'
+import { parameterSlots } from '../../logic/sql-text.ts'
 import { statementsIn } from '../../sql/logic/scanned-texts.ts'
 import { MAX_PARAMETERS } from '../../sql/wire/messages.ts'
 import type { GivenStep } from '../wire/requests.ts'
@@ -9,10 +9,11 @@ export function missingArgument(text: string, args: GivenStep['args']): Error | 
   if (!/[?:@$#]/.test(text)) return undefined
   for (const { sql } of statementsIn(text)) {
     if (/^EXPLAIN\b/i.test(sql)) continue
-    if (Array.isArray(args)) {
-      const { length } = parameterSlots(sql, MAX_PARAMETERS)
-      if (args.length < length) return invalid(`the statement has ${length} parameters and ${args.length} arguments; give one for each`)
-    } else if (hasQuestionMark(sql)) return invalid('the statement has a parameter without a name; give args as a list')
+    const slots = parameterSlots(sql, MAX_PARAMETERS)
+    if (Array.isArray(args) && args.length < slots.length)
+      return invalid(`the statement has ${slots.length} parameters and ${args.length} arguments; give one for each`)
+    if (!Array.isArray(args) && slots.some((name) => name === null || name.startsWith('?')))
+      return invalid('the statement has a parameter without a name; give args as a list')
   }
   return undefined
 }
