@@ -1,5 +1,15 @@
 import { format } from 'node:util'
-import { createMetrics, type Metrics, silentLogger, sleep } from '@mosaik/core'
+import {
+  createMetrics,
+  createTicket,
+  type Metrics,
+  MosaikError,
+  type PeerId,
+  silentLogger,
+  sleep,
+  uniqueId,
+  type WatchSource,
+} from '@mosaik/core'
 import { defineFunction, definePubSub, defineStream, groupKey, type Network } from '@mosaik/node'
 import { type SimNodeOptions, simWorld, type SimWorld } from '@mosaik/node/testing'
 import { describe, expect, it, vi } from 'vitest'
@@ -14,7 +24,7 @@ interface Market {
   start(options?: SimNodeOptions): Promise<Network>
   pass(seconds: number): Promise<void>
   /** Returns a node's warnings about peers that it cannot connect to. */
-  warningsOf(node: Network): string[]
+  warningsOf(node: Network, text?: string): string[]
   /** Returns the value of a node's gauge of such peers. */
   countOf(node: Network): number
 }
@@ -32,16 +42,17 @@ async function inMarket(test: (market: Market) => Promise<void>): Promise<void> 
     observed.set(node.local.id, { lines, metrics })
     return node
   }
-  await world.run(async () => {
+  const play = async (): Promise<void> => {
     bootstrap.push(...(await start()).local.addresses)
     await test({
       world,
       start,
       pass: (seconds) => sleep(world.clock, seconds * 1_000),
-      warningsOf: ({ local }) => observed.get(local.id)!.lines.filter((line) => line.includes('running peer')),
+      warningsOf: ({ local }, text = 'running peer') => observed.get(local.id)!.lines.filter((line) => line.includes(text)),
       countOf: ({ local }) => metric(observed.get(local.id)!.metrics, 'mosaik_discovery_peers_undialable') ?? 0,
     })
-  })
+  }
+  await world.run(play, { within: '20m' })
 }
 
 /** Makes every dial from one node to another fail, as a NAT in front of `to` does. */
@@ -203,5 +214,169 @@ it('a node warns of a peer only when that has renewed its entry', { tags: ['slow
     expect([peer.discovery.me.updatedAt, warningsOf(needy)]).toEqual([updatedAt, []])
     await pass(300)
     expect(warningsOf(needy)).toHaveLength(1)
+  }),
+)
+
+/** Makes dials from one node to others hang until they are aborted or time out. Returns the start and end of each. */
+function dropDials({ world }: Market, from: Network, to: readonly Network[]): { start: number; end: number }[] {
+  const { endpoint } = from.discovery
+  const connect = endpoint.connect.bind(endpoint)
+  const dials: { start: number; end: number }[] = []
+  vi.spyOn(endpoint, 'connect').mockImplementation(async (target, options) => {
+    if (!to.some(({ local }) => local.id === target) || endpoint.connections.value.has(target as PeerId)) return connect(target, options)
+    const dial = { start: world.now, end: world.now + 5_000 }
+    dials.push(dial)
+    options?.signal?.addEventListener('abort', () => (dial.end = Math.min(dial.end, world.now)))
+    await sleep(world.clock, 5_000, options)
+    throw new Error('no answer')
+  })
+  return dials
+}
+
+describe('a new producer that cannot be dialled', { tags: ['slow'] }, () => {
+  /** Returns a node and consumers without a connection to it. It can dial only the last one. */
+  async function amongFirewalls(market: Market, count: number, addressesEach = 1) {
+    const nodes: Network[] = []
+    for (let i = 0; i < count + 20; i++) nodes.push(await market.start())
+    await market.pass(60)
+    const node = nodes.pop()!
+    const { endpoint, catalog } = node.discovery
+    const apart = [...catalog.value]
+      .flatMap(({ peerId }) => nodes.filter(({ local }) => local.id === peerId && !endpoint.connections.value.has(peerId)))
+      .slice(0, count)
+    for (const other of apart) {
+      const { addressesWatch } = other.discovery.endpoint
+      const more = Array.from({ length: addressesEach - 1 }, (_, i) => `/ip4/10.99.0.${i + 1}/udp/1/quic-v1/p2p/${other.local.id}`)
+      ;(addressesWatch as WatchSource<readonly string[]>).set([...addressesWatch.value, ...more])
+      forbidDials(other, node)
+    }
+    const consumers = apart.map(({ streams }) => streams.consume(Orders))
+    await market.pass(2)
+    return { node, consumers, dials: dropDials(market, node, apart.slice(0, -1)) }
+  }
+
+  it('reaches a consumer behind 19 that it cannot dial, and names those when it closes', () =>
+    inMarket(async (market) => {
+      const { node, consumers } = await amongFirewalls(market, 20)
+      const began = market.world.now
+      const producer = node.streams.produce(Orders)
+      await producer.send('tea')
+      expect(market.world.now - began).toBeCloseTo(1_000)
+      await producer.close()
+      expect(consumers.at(-1)!.tryReceive()).toEqual({ ok: true, datum: 'tea' })
+      expect(market.warningsOf(node, 'without 19 of its consumers')).toHaveLength(1)
+    }))
+
+  it('dials 16 addresses at a time, and reports the consumers that it had no time for', () =>
+    inMarket(async (market) => {
+      const { node, dials } = await amongFirewalls(market, 20, 4)
+      const began = market.world.now
+      node.streams.consume(Orders, { includeLocal: true })
+      await node.streams.produce(Orders).send('tea')
+      await market.pass(6)
+      const running = dials.map(({ start }) => dials.filter((dial) => dial.start <= start && start < dial.end).length)
+      expect(Math.max(...running)).toBe(4)
+      expect(dials.filter(({ start }) => start > began + 1_000)).toEqual([])
+      expect(market.warningsOf(node, 'has sent its items without')).toHaveLength(1)
+    }))
+})
+
+describe('a refused consumer that cannot dial its producer', { tags: ['slow'] }, () => {
+  /** The producer dials only when it is asked, like one of 0.12.0, and releases the connection every minute. */
+  async function refused(market: Market, admits: (ticket: string) => boolean) {
+    const [needy, peer] = await strangers(market)
+    forbidDials(needy, peer)
+    const { endpoint } = peer.discovery
+    const connect = endpoint.connect.bind(endpoint)
+    vi.spyOn(endpoint, 'connect').mockImplementation((to, options) =>
+      to === needy.local.id && needy.discovery.me.askedToDial === undefined ? Promise.reject(new Error('not asked')) : connect(to, options),
+    )
+    const release = (): void => {
+      endpoint.release(needy.local.id)
+      market.world.clock.after(60_000, release)
+    }
+    release()
+    const validate = (data: Uint8Array): 'never' => {
+      if (admits(new TextDecoder().decode(data))) return 'never'
+      throw new MosaikError('ERR_INVALID_TICKET', 'not admitted')
+    }
+    needy.discovery.addTicket(createTicket('pass', 'old'))
+    const producer = peer.streams.produce(Orders, { requireTicket: { class: uniqueId('pass'), signature: uniqueId('pass'), validate } })
+    needy.streams.consume(Orders)
+    await market.pass(150)
+    expect(needy.discovery.endpoint.connections.value).not.toContain(peer.local.id)
+    return { needy, producer }
+  }
+
+  it('asks at once when its entry changes', () =>
+    inMarket(async (market) => {
+      const { needy, producer } = await refused(market, (ticket) => ticket === 'new')
+      needy.discovery.replaceTicket(createTicket('pass', 'new'))
+      await market.pass(25)
+      expect(producer.consumers).toHaveLength(1)
+    }))
+
+  it('otherwise asks every five minutes, without a warning', () =>
+    inMarket(async (market) => {
+      let isOpen = false
+      const { needy, producer } = await refused(market, () => isOpen)
+      let [asks, wasAsking] = [0, false]
+      for (let second = 0; second < 400; second++) {
+        const isAsking = needy.discovery.me.askedToDial !== undefined
+        if (isAsking && !wasAsking) asks++
+        wasAsking = isAsking
+        await market.pass(1)
+      }
+      expect(asks).toBe(1)
+      isOpen = true
+      await market.pass(300)
+      expect([producer.consumers.length, market.warningsOf(needy)]).toEqual([1, []])
+    }))
+})
+
+describe('a caller that cannot dial one of two handlers', { tags: ['slow'] }, () => {
+  it.each(['callAll', 'peer'])('warns of it after a call with %s, if it cannot dial either', (kind) =>
+    inMarket(async ({ world, start, pass, warningsOf }) => {
+      const [needy, far, near] = [await start(), await start(), await start()]
+      world.partition(needy, far)
+      for (const { functions } of [far, near]) functions.serve(Double, (n) => 2 * n)
+      await pass(20)
+      const double = needy.functions.caller(Double)
+      await (kind === 'peer' ? double.call(1, { peer: far.local.id }).catch(() => {}) : double.callAll(1))
+      await pass(60)
+      expect(warningsOf(needy)).toEqual([expect.stringContaining(far.local.id)])
+    }),
+  )
+
+  it.each(['its calls wait', 'it waits for both', 'it is offline'])('asks it to dial while %s', (reason) =>
+    inMarket(async (market) => {
+      const [needy, far] = await strangers(market)
+      forbidDials(needy, far)
+      far.functions.serve(Double, (n) => 2 * n)
+      needy.functions.serve(Double, (n) => sleep(market.world.clock, 500).then(() => n), { concurrency: 1 })
+      await market.pass(2)
+      const double = needy.functions.caller(Double, { timeout: '2m', ...(reason === 'it is offline' && { onlineWhen: { minimumOf: 2 } }) })
+      const calls = Promise.all(Array.from({ length: reason === 'its calls wait' ? 80 : 4 }, () => double.call(1)))
+      await market.pass(1)
+      expect(double.handlers.value).toHaveLength(1)
+      const wait = reason === 'it waits for both' && double.when.available({ minimumOf: 2 })
+      await market.pass(25)
+      expect(double.handlers.value).toHaveLength(2)
+      await Promise.all([calls, wait as Promise<void>])
+    }),
+  )
+})
+
+it('a replica dials the client that cannot dial it', { tags: ['slow'] }, () =>
+  inMarket(async (market) => {
+    await strangers(market)
+    const replica = await market.start()
+    const options = { key: groupKey('x'), machine: machine(), replicas: 1 }
+    await replica.groups.join(options).execute(null)
+    await market.pass(60)
+    const client = await market.start({ client: true, discovery: { announceAfter: '1h' } })
+    forbidDials(client, replica)
+    const group = client.groups.join({ ...options, copy: false })
+    await expect(group.execute(null, { timeout: '25s' })).resolves.toBeDefined()
   }),
 )
