@@ -75,6 +75,14 @@ export function usesAgreedTime(seed: string): boolean {
   return Number(seed) >= FIRST_TIME_SEED && (Number(seed) - FIRST_TIME_SEED) % 200 < 50
 }
 
+/** The first seed of `network` and `functions` that has firewalls. Tests and mutations have recorded lower ones. */
+export const FIRST_FIREWALL_SEED = 20_001
+
+/** Whether a seed of those worlds plays firewalls, in place of its world's other faults. 50 consecutive seeds of every 250 do. */
+export function hasFirewalls(seed: string): boolean {
+  return Number(seed) >= FIRST_FIREWALL_SEED && (Number(seed) - FIRST_FIREWALL_SEED) % 250 < 50
+}
+
 /** Opens a collection for writing. In a database, `copy: false` gives a handle whose synchronous reads throw. */
 export type Opener = <W>(definition: Definition<unknown, W>, options?: { readonly copy: boolean }) => W
 

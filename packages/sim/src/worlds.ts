@@ -6,6 +6,9 @@ import { JOBS_WORLD } from './coordination/jobs/workload.ts'
 import { LOCKS_WORLD } from './coordination/locks/workload.ts'
 import { MAP_WORLD } from './coordination/map/workload.ts'
 import { TOPIC_WORLD } from './coordination/topic/workload.ts'
+import { runFirewalledCalls } from './firewalls/calls.ts'
+import { runFirewalledStreams } from './firewalls/streams.ts'
+import { hasFirewalls } from './form.ts'
 import { runFunctionsSeed } from './functions/run-seed.ts'
 import { runGroupsSeed } from './groups/run-seed.ts'
 import { runNetworkSeed } from './network/run-seed.ts'
@@ -19,12 +22,12 @@ export const WORLDS: Readonly<Record<WorldName, (seed: string, options?: RunOpti
   bullmq: seedRunnerOf(BULLMQ_WORLD),
   collections: runCollectionsSeed,
   database: seedRunnerOf(DATABASE_WORLD),
-  functions: runFunctionsSeed,
+  functions: (seed, options) => (hasFirewalls(seed) ? runFirewalledCalls : runFunctionsSeed)(seed, options),
   groups: runGroupsSeed,
   jobs: seedRunnerOf(JOBS_WORLD),
   locks: seedRunnerOf(LOCKS_WORLD),
   map: seedRunnerOf(MAP_WORLD),
-  network: runNetworkSeed,
+  network: (seed, options) => (hasFirewalls(seed) ? runFirewalledStreams : runNetworkSeed)(seed, options),
   operations: runOperationsSeed,
   pressure: runPressureSeed,
   releases: runReleasesSeed,

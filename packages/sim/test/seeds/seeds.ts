@@ -33,6 +33,8 @@ const SAMPLES: Partial<Record<WorldName, number[]>> = {
   database: [3],
   bullmq: [22, 45],
   pressure: [1005, 1009],
+  network: [20002, 20003], // firewalls
+  functions: [20002, 20003], // firewalls
 }
 /** The counts that a seed must raise above 0. If a change moves a situation away from its seed, add a seed that reaches it. */
 const SITUATIONS: Partial<Record<WorldName, Record<string, string[]>>> = {
