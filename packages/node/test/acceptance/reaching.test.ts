@@ -348,6 +348,25 @@ describe('a caller that cannot dial one of two handlers', { tags: ['slow'] }, ()
     }),
   )
 
+  it.each(['callAll', 'peer'])('keeps the idle link for later calls with %s', (kind) =>
+    inMarket(async (market) => {
+      const [needy, far] = await strangers(market)
+      forbidDials(needy, far)
+      needy.functions.serve(Double, (n) => 2 * n)
+      const double = needy.functions.caller(Double)
+      const call = () => (kind === 'peer' ? double.call(1, { peer: far.local.id }) : double.callAll(1).then(({ size }) => size))
+      if (kind === 'callAll') await call()
+      far.functions.serve(Double, (n) => 2 * n)
+      if (kind === 'peer') await call().catch(() => {})
+      await market.pass(120)
+      far.discovery.endpoint.release(needy.local.id)
+      await market.pass(1)
+      const began = market.world.now
+      expect(await call()).toBe(2)
+      expect(market.world.now - began).toBeLessThan(500)
+    }),
+  )
+
   it.each(['its calls wait', 'it waits for both', 'it is offline'])('asks it to dial while %s', (reason) =>
     inMarket(async (market) => {
       const [needy, far] = await strangers(market)
