@@ -1,6 +1,7 @@
 import { defineStreamingFunction } from '@mosaik/functions'
 import { expect, it } from 'vitest'
 import { sqlHandler } from '../../src/http/index.ts'
+import { StallMemory } from '../../src/sql/logic/stall-memory.ts'
 import { column, type Pod, withPods } from '../sql/pods.ts'
 import { batch, begin, chain, execute, type Handler, post, streamOn, token } from './support.ts'
 
@@ -189,6 +190,16 @@ it.each([0, 1, 3])('a second stall on the node %d fails every waiting BEGIN, and
     expect(world.clock.monotonic() - began).toBeLessThan(15_000)
   }),
 )
+
+it('a member that has missed a stall agrees with the others on the next one', () => {
+  const [old, restarted] = [new StallMemory(), new StallMemory()]
+  old.onEviction(['a', 1], [['b', 1]])
+  for (const member of [old, restarted]) {
+    member.onEviction(['b', 1], [['c', 1]])
+    member.onEviction(['c', 1], [['a', 2]])
+    expect(member.stalledUpTo(['a', 2])).toBe(2)
+  }
+})
 
 it('a write that is refused for its size passes the turn on, and fails COMMIT on any node', { tags: ['slow'] }, () =>
   withHandlers(async ({ handlers: [a, b], expectUnlocked, values }) => {

@@ -5,7 +5,7 @@ import type { Writer } from '../wire/messages.ts'
  * meanwhile, and so may the others that wait. Each member keeps this in memory only, and no command depends on it.
  */
 export class StallMemory {
-  /** Each client's last writer that has waited through a first stall. */
+  /** Each client's last writer that has waited through the latest stall. */
   #delayed = new Map<string, number>()
   /** Each client's last writer that was waiting at the end of the latest second stall. */
   #stalled = new Map<string, number>()
@@ -15,8 +15,8 @@ export class StallMemory {
     const last = new Map<string, number>()
     for (const [client, number] of [head, ...waiters]) last.set(client, Math.max(number, last.get(client) ?? 0))
     if (this.wasDelayed(head)) {
-      this.#stalled = last
-      this.#delayed = new Map()
+      // A member that has restarted takes this stall for a first one, and its waiters stay. All members must then agree on the next.
+      this.#stalled = this.#delayed = last
       return
     }
     // The waiters of the head's client lose their places with it, and join again under the next numbers.
