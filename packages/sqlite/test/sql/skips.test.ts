@@ -99,6 +99,14 @@ it('a client continues from such a repetition with its next migration', () =>
     expect(await rows(x)).toBe(1)
   }))
 
+it('a repetition that also reads rows fails, instead of returning none', () =>
+  onTwo(async (a, x, wait) => {
+    await a.migrate([...ENSURE, 'SELECT 1'])
+    await rows(x)
+    await wait(65_000)
+    await expect(x.migrate([...ENSURE, 'SELECT 1'])).rejects.toMatchObject({ code: 'SQLITE_BUSY' })
+  }))
+
 it('a repetition that also writes rows fails, with advice that works for a client that has just read', () =>
   onTwo(async (a, x, wait) => {
     await a.migrate([...ENSURE, ...SEED])

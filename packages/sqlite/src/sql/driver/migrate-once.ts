@@ -12,8 +12,9 @@ type SendMigration = (commandOf: CommandOf) => Promise<Outcome>
 
 const isDelete = ([sql]: Statement): boolean => /^(?:WITH\b[^]*\))?\s*DELETE\s+FROM\b/i.test(masked(withoutParameters(sql)))
 
-const changesNoRows = (one: Statement): boolean =>
-  isRead(one) || scriptStepOf(one[0]) !== undefined || /^PRAGMA\s+defer_foreign_keys\b/i.test(one[0])
+const isControl = ([sql]: Statement): boolean => scriptStepOf(sql) !== undefined || /^PRAGMA\s+defer_foreign_keys\b/i.test(sql)
+
+const changesNoRows = (one: Statement): boolean => isRead(one) || isControl(one)
 
 const onlyDeletes = (statements: readonly Statement[]): boolean =>
   statements.some(isDelete) && statements.every((one) => isDelete(one) || changesNoRows(one))
@@ -21,8 +22,9 @@ const onlyDeletes = (statements: readonly Statement[]): boolean =>
 const createsIfMissing = ([sql]: Statement): boolean =>
   /^CREATE\s+(?:\w+\s+)?(?:TABLE|INDEX|VIEW|TRIGGER)\s+IF\s+NOT\s+EXISTS\b/i.test(masked(sql))
 
+/** A repetition runs as a script, which returns no rows. So it must have no read. */
 const isRepeatable = (statements: readonly Statement[]): boolean =>
-  statements.some(createsIfMissing) && statements.every((one) => createsIfMissing(one) || changesNoRows(one))
+  statements.some(createsIfMissing) && statements.every((one) => createsIfMissing(one) || isControl(one))
 
 export async function migrateOnce({ basis, endpoint }: SqlCalls, statements: readonly Statement[], send: SendMigration): Promise<Outcome> {
   const fingerprints = statements.map(fingerprintOf)
