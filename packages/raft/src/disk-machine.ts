@@ -88,8 +88,8 @@ export interface LevelHooks {
   correctQuotes?(isNew: boolean): readonly string[]
   /** Called when a checkpoint has become the state, with what the log had set by then. */
   resume?(terms: Pick<ApplyContext, 'level' | 'shortage'>): void
-  /** Discards the changes since the last checkpoint and a `queryFailure`, and keeps the views open. Returns whether it has. */
-  rollBack?(): boolean
+  /** Discards the changes since the last checkpoint and a `queryFailure`, and keeps the views open. Without a checkpoint, it discards any receiver. */
+  rollBack?(): void
   /** Estimates the room that the changes since the last checkpoint take. It must be cheap, and no outcome depends on it. */
   changedBytes?(): number
   /** Takes the place of `applyRules`. It runs all migrations after `from`, or returns an error and changes nothing. */

@@ -66,7 +66,7 @@ export function machineOn(
     levelHooks: {
       begin: (time) => runner.beginLevel(time),
       correctQuotes: (isNew) => runner.use((files) => files.current.connection.correctQuotes(isNew)),
-      rollBack: () => runner.use((files) => files.rollBack()),
+      rollBack: () => runner.rollBack(),
       changedBytes: () => runner.changedBytes,
       migrate: (from, to, time) => runner.migrate(from, migrations.slice(from, to), time),
     },
@@ -80,6 +80,7 @@ export function machineOn(
     receiver: () => runner.receiver(),
     openBackup: (path) => runner.openBackup(resolve(path)),
     verifyFiles(what, how) {
+      if (what === 'checkpoint' && !runner.use((files) => files.hasCheckpoint)) return Promise.resolve()
       const path = typeof what === 'object' ? what.path : runner.use((files) => files.pathOf(what))
       return checkFile(path, { ...how, isCopy: what !== 'checkpoint' })
     },

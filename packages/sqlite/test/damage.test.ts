@@ -165,13 +165,13 @@ it.each(['differs', 'has no row'])('an index entry that %s fails only its calls,
 
 describe('a read of a stale index', { tags: ['slow'] }, () => {
   const READ = "SELECT name FROM users WHERE email = 'user7@example.org'"
-  const stale = (migrations) => startCluster(() => sqlMachine('', migrations), { restore: { from: withStaleIndex('has no row') } })
+  const stale = () => startCluster(() => sqlMachine(''), { restore: { from: withStaleIndex('has no row') } })
 
   async function expectRows(cluster, rows) {
     await cluster.pass('5s')
     await cluster.converged()
     for (const member of cluster.members) expect(await cluster.read(member, 'SELECT v FROM t')).toEqual(rows)
-    expect(cluster.logged.join()).not.toMatch(/rejoins|has failed/)
+    expect(cluster.logged.join()).not.toMatch(/rejoins|this member has failed/)
   }
 
   it('leaves the leader in office, and its open backup whole', async () => {
@@ -190,14 +190,36 @@ describe('a read of a stale index', { tags: ['slow'] }, () => {
     expect(copy.prepare('SELECT v FROM t').all()).toEqual([{ v: 1 }])
   })
 
-  it('loses no migration that no checkpoint has yet', async () => {
+  it.for([
+    ['stands', 'UPDATE t SET v = v + 1', [2]],
+    ['has failed', 'UPDATE t SET v = v + 1; SELECT missing', [1]],
+  ])('leaves the leader in office just after a migration that %s', async ([, migration, rows]) => {
+    const cluster = await stale()
+    await cluster.write(cluster.members[0], 'INSERT INTO t VALUES (1)')
+    for (const member of cluster.members) await cluster.restart(member, { machine: () => sqlMachine('', [migration]) })
+    await cluster.pass('5s')
+    const leader = await cluster.leader()
+    await cluster.run(leader.group.upgrade().catch(() => {}))
+    const events = leader.events.length
+    await expect(cluster.read(leader, READ)).rejects.toThrow('malformed')
+    await expectRows(cluster, rows)
+    expect(leader.events.slice(events)).toEqual([])
+  })
+
+  it('loses no migration that awaits its verdict', async () => {
     const cluster = await stale()
     await cluster.write(cluster.members[0], 'INSERT INTO t VALUES (1)')
     for (const member of cluster.members) await cluster.restart(member, { machine: () => sqlMachine('', ['UPDATE t SET v = v + 1']) })
     await cluster.pass('5s')
     const leader = await cluster.leader()
+    const follower = cluster.members.find((each) => each !== leader)
+    const { levelHooks } = follower.machine
+    const migrate = levelHooks.migrate
+    vi.spyOn(levelHooks, 'migrate').mockImplementationOnce((...args) => {
+      queueMicrotask(() => follower.group.query(READ, { consistency: 'weak' }).catch(() => {}))
+      return migrate(...args)
+    })
     await cluster.run(leader.group.upgrade())
-    await expect(cluster.read(leader, READ)).rejects.toThrow('malformed')
     await expectRows(cluster, [2])
   })
 
@@ -207,7 +229,7 @@ describe('a read of a stale index', { tags: ['slow'] }, () => {
     const apply = vi.spyOn(member.machine, 'apply')
     await cluster.pass('3s')
     // The read comes between the rejection and the checkpoint that follows it.
-    let read
+    let read: Promise<Error> | undefined
     const digest = member.machine.digest
     vi.spyOn(member.machine, 'digest').mockImplementation(() => {
       if (read === undefined) apply.mockClear()

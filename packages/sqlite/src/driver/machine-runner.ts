@@ -183,6 +183,11 @@ export class MachineRunner {
     }
   }
 
+  /** See `LevelHooks.rollBack`. */
+  rollBack(): void {
+    if (!this.use((files) => files.rollBack())) this.receiver().commit()
+  }
+
   receiver(): SnapshotReceiver {
     return this.use((files) => {
       const path = files.createIncoming()

@@ -43,6 +43,10 @@ export class StateDirectory {
     return file
   }
 
+  get hasCheckpoint(): boolean {
+    return this.#savedPath !== undefined
+  }
+
   get bytes(): number {
     return (this.#saved?.bytes ?? 0) + (this.#provisional?.bytes ?? 0) + (this.#incoming === undefined ? 0 : fileBytes(this.#incoming))
   }
@@ -84,7 +88,7 @@ export class StateDirectory {
     this.#savedPath = path
   }
 
-  /** See `LevelHooks.rollBack`. */
+  /** Returns the current database to its last checkpoint. Returns false if it has none. */
   rollBack(): boolean {
     if (this.#saved !== this.current) return false
     this.#saved.rollBack()

@@ -1,6 +1,8 @@
 // @module-tag slow
 /** Statements that once stopped a whole group. */
+import { groupKey } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
+import { sqlMachine } from '../support.ts'
 import { codeOf, column, withPods } from './pods.ts'
 
 const TABLES = ['orders', 'users', 'items', 'products', 'shops', 'payments']
@@ -89,12 +91,13 @@ describe('a search in a stale index', () => {
   const SEARCH = "SELECT rowid FROM search WHERE search MATCH 'hat' ORDER BY rank"
   const ORDER = 'INSERT INTO orders DEFAULT VALUES'
 
-  it('fails only its call, until the index is rebuilt', () =>
+  it.for([3_000, 0])('fails only its call in a database of %d ms, until the index is rebuilt', (age) =>
     withPods(async ({ start, wait, logged }) => {
       const pods = await start()
       const members = pods.slice(0, 3)
       await pods[0].sql.executeMultiple(STALE)
-      await wait(3_000)
+      await wait(age)
+      await members[0].sql.execute('SELECT 1')
       const terms = () => members.map(({ sql: { group }, network }) => [group.leader, group.position.term, network.isReady])
       const before = terms()
       for (let i = 0; i < 40; i++) {
@@ -111,6 +114,16 @@ describe('a search in a stale index', () => {
       expect(await column(pods[3].sql, SEARCH)).toEqual([2])
       await wait(3_000)
       expect(logged.filter((line) => !line.includes('the pages of its file are whole'))).toEqual([])
+    }),
+  )
+
+  it('loses no migration of a new group below level 3', () =>
+    withPods(async ({ add }) => {
+      const { network } = await add('a', { replicas: 1, groups: { compatibleWith: '0.9' } })
+      const group = network.groups.join({ key: groupKey('own'), machine: sqlMachine('', ['CREATE TABLE t AS VALUES (7)']) })
+      await group.execute(STALE.replace('DEFAULT (random() % 1000000)', ''))
+      await expect(group.query(SEARCH)).rejects.toThrow('malformed')
+      expect([group.level, (await group.query('SELECT * FROM t')).result]).toEqual([0, [7]])
     }))
 
   it.for([false, true])("leaves its own transaction and another caller's intact (with a tried write: %s)", (isTried) =>

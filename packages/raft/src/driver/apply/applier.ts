@@ -59,7 +59,7 @@ export interface ApplyListener {
   /** Called at a `rules` entry that the members have rejected. */
   rejectedRules?(index: Index, error: Error): void
   /** Called instead for an entry that needs a verdict. No later entry is applied before the last step. */
-  triesRules?(trial: RulesTrial): Steps<void>
+  triesRules?(trial: RulesTrial): Steps<void> | undefined
 }
 
 /** A `rules` entry whose migrations may fail. */

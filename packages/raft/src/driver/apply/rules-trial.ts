@@ -64,6 +64,17 @@ export function* tryRules(context: TrialContext, trial: RulesTrial): Steps<void>
   }
 }
 
+/** Applies a `rules` entry again whose verdict this member has followed before. That takes no steps. */
+export function repeatRules(context: DriverContext, state: Readonly<State>, trial: RulesTrial): undefined {
+  const stands = verdictOn(state, trial.index)?.data.failure === undefined
+  const error = stands ? runMigrations(context, trial).error : undefined
+  if (error !== undefined)
+    throw new MosaikError('ERR_GROUP_FAILED', `a migration has failed at its second run; make it deterministic: ${error.message}`, {
+      cause: error,
+    })
+  trial.settle(stands)
+}
+
 /** Returns the verdict that this leader appends, or undefined while it waits for the other members. */
 function verdictOf({ env }: TrialContext, state: Readonly<State>, of: Index, own: OwnRun): VerdictData | undefined {
   if (own.error !== undefined) return { kind: 'verdict', of, failure: encodeRejection(own.error) }
@@ -83,7 +94,7 @@ function verdictOn({ log }: Readonly<State>, of: Index): { readonly index: Index
   return undefined
 }
 
-function runMigrations({ env: { machine } }: TrialContext, { index, from, to, time }: RulesTrial): OwnRun {
+function runMigrations({ env: { machine } }: DriverContext, { index, from, to, time }: RulesTrial): OwnRun {
   if (to > machine.rulesVersion) return { error: new Error(`a member was rolled back during the upgrade to rulesVersion ${to}`) }
   try {
     return { error: machine.withHooks(`changing to rulesVersion ${to}`, (hooks) => hooks.migrate(from, to, time)) }

@@ -86,12 +86,17 @@ export class GuardedDisk {
 
   /** Returns whether the machine has discarded the changes since its last checkpoint. */
   rollBack(): boolean {
-    return this.#guarded('returning to its checkpoint', () => this.#machine.levelHooks?.rollBack?.() === true)
+    const { levelHooks } = this.#machine
+    this.#guarded('returning to its checkpoint', () => levelHooks?.rollBack?.())
+    return levelHooks?.rollBack !== undefined
   }
 
-  applyRules(version: number, time: AgreedTime): void {
+  changeRules(from: number, to: number, timeOf: (version: number) => AgreedTime): void {
     this.#guard.hasChanges = true
-    this.#guarded(`changing to rulesVersion ${version}`, () => synchronous('applyRules', this.#machine.applyRules?.(version, time)))
+    for (let version = from + 1; version <= to; version++) {
+      const time = timeOf(version)
+      this.#guarded(`changing to rulesVersion ${version}`, () => synchronous('applyRules', this.#machine.applyRules?.(version, time)))
+    }
   }
 
   /** Opens a view of the last checkpoint. It fails with `ERR_OFFLINE` once the state is replaced or the machine is closed. */

@@ -188,7 +188,7 @@ export class CheckpointManager implements StateKeeper {
   }
 
   changeRules(from: number, to: number, timeOf: (version: number) => AgreedTime): void {
-    for (let version = from + 1; version <= to; version++) this.#disk.applyRules(version, timeOf(version))
+    this.#disk.changeRules(from, to, timeOf)
   }
 
   onDiverged(index: number, isAlone: boolean): Error | undefined {

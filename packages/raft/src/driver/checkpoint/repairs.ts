@@ -89,7 +89,8 @@ export class Repairs implements StateRepairs {
   }
 
   #replay(newest: Checkpoint | undefined): boolean {
-    if (newest === undefined || this.watch.hasRejectedAfter(newest.meta.index)) return false
+    if (newest === undefined && this.#parts.incoming.purpose !== undefined) return false
+    if (this.watch.hasRejectedAfter(newest?.meta.index ?? 0)) return false
     return replayInPlace(this.#context, this.#parts.disk, newest)
   }
 
