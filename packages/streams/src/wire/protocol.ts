@@ -61,3 +61,6 @@ export const StreamCloseReasons: Readonly<Record<'NotAllowed' | 'StreamNotFound'
 
 /** A producer opens a stream of this protocol to ask a node to retry the subscriptions that it has refused. */
 export const INVITE_PROTOCOL = '/mosaik/streams/invite/1.0'
+
+/** Time after which received items are confirmed, ms. A producer with `lagging: 'wait'` needs that to close. */
+export const CONFIRM_MS: Readonly<Record<'wait' | 'disconnect' | 'drop', number>> = { wait: 20, disconnect: 1_000, drop: 1_000 }

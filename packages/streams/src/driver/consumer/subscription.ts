@@ -6,7 +6,15 @@ import type { Lagging } from '../../types.ts'
 import type { EncodedCriteria } from '../../wire/criteria.ts'
 import type { ItemPosition } from '../../wire/messages.ts'
 import { CAN_RESUME, decodeKept, decodeNotice, decodeStart, encodeCredit, encodeSubscribe, protocolViolation } from '../../wire/messages.ts'
-import { HANDSHAKE_TIMEOUT_MS, KEEP_MS, MAX_DATUM_BYTES, StreamCloseReasons, WILL_RETURN, WINDOW_BYTES } from '../../wire/protocol.ts'
+import {
+  CONFIRM_MS,
+  HANDSHAKE_TIMEOUT_MS,
+  KEEP_MS,
+  MAX_DATUM_BYTES,
+  StreamCloseReasons,
+  WILL_RETURN,
+  WINDOW_BYTES,
+} from '../../wire/protocol.ts'
 import type { StreamsContext } from '../context.ts'
 import { REDIAL_PAUSES } from '../redialer.ts'
 import type { HandshakeLimiter } from './handshake-limiter.ts'
@@ -60,9 +68,6 @@ interface Ending {
   /** Whether the connection failed without either side choosing to end it. */
   readonly lost: boolean
 }
-
-/** Time after which received items are confirmed, ms. A producer with `lagging: 'wait'` needs that to close. */
-const CONFIRM_MS: Readonly<Record<Lagging, number>> = { wait: 20, disconnect: 1_000, drop: 1_000 }
 
 const EMPTY: Uint8Array = new Uint8Array(0)
 

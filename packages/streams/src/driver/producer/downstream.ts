@@ -26,7 +26,7 @@ import {
   type Resume,
   protocolViolation,
 } from '../../wire/messages.ts'
-import { KEEP_MS, MAX_CREDIT_ITEMS, StreamCloseReasons, WILL_RETURN, WINDOW_BYTES } from '../../wire/protocol.ts'
+import { CONFIRM_MS, KEEP_MS, MAX_CREDIT_ITEMS, StreamCloseReasons, WILL_RETURN, WINDOW_BYTES } from '../../wire/protocol.ts'
 import { Channel } from '../channel.ts'
 import type { StreamsContext } from '../context.ts'
 import { type ProducerMetrics, BatchedCounter } from '../metrics.ts'
@@ -93,7 +93,7 @@ export class Downstream implements Countable {
   cancelExpiry: () => void = () => {}
   /** The consumer's round-trip time when the `require` rules were last checked. */
   seenRtt: number | undefined
-  /** Monotonic time at which the consumer node last confirmed a new item. */
+  /** Monotonic time of the last confirmation of a new item. If no later item was under way, it is the time of that item's arrival. */
   confirmedAt: number = -Infinity
   readonly #host: DownstreamHost
   readonly #metrics: ProducerMetrics
@@ -383,7 +383,8 @@ export class Downstream implements Countable {
   #confirm(received: number): void {
     this.#backlog.confirm(received)
     if (received <= this.#delivered.value) return
-    this.confirmedAt = this.#context.clock.monotonic()
+    const isLast = received === this.#pushed - this.#backlog.waiting
+    this.confirmedAt = this.#context.clock.monotonic() - (isLast ? CONFIRM_MS[this.#lagging] : 0)
     this.#delivered.set(received)
   }
 
