@@ -267,6 +267,21 @@ describe('a new producer that cannot be dialled', { tags: ['slow'] }, () => {
       expect(market.warningsOf(node, 'without 19 of its consumers')).toHaveLength(1)
     }))
 
+  it('does not blame a firewall for a consumer that has died', () =>
+    inMarket(async (market) => {
+      const [node, dying, staying] = [await market.start(), await market.start(), await market.start()]
+      for (const { streams } of [dying, staying]) streams.consume(Orders)
+      const first = node.streams.produce(Orders)
+      await first.when.subscribed({ minimumOf: 2 })
+      await first.close()
+      market.world.crash(dying)
+      await node.discovery.endpoint.connections.until((peers) => !peers.has(dying.local.id))
+      const second = node.streams.produce(Orders)
+      await second.send('tea')
+      await second.close()
+      expect(market.warningsOf(node, 'has sent its items without')).toEqual([])
+    }))
+
   it('dials 16 addresses at a time, and reports the consumers that it had no time for', () =>
     inMarket(async (market) => {
       const { node, dials } = await amongFirewalls(market, 20, 4)

@@ -78,8 +78,9 @@ export class ConsumerSearch {
 
   #report(peers: readonly PeerId[]): void {
     if (peers.length === 0 || this.#producer.stats.datums === 0) return
-    const { endpoint, logger } = this.#context
-    const missing = new Set(this.#producer.missingPeers())
+    const { endpoint, logger, reachedPeers } = this.#context
+    // A peer that has subscribed before is behind no firewall, and has probably died.
+    const missing = new Set(this.#producer.missingPeers()).difference(reachedPeers)
     const apart = peers.filter((peerId) => missing.has(peerId) && !endpoint.connections.value.has(peerId) && this.#skipped.delete(peerId))
     if (apart.length === 0) return
     logger.warn(

@@ -375,6 +375,7 @@ export class StreamProducer implements Producer<unknown> {
 
   #admitted(downstream: Downstream, until: number | 'never'): void {
     this.#search.forget(downstream.channel.peerId)
+    this.#context.reachedPeers.add(downstream.channel.peerId)
     this.#metrics.accepted.add()
     this.#expireAt(downstream, until)
     this.#changed()
