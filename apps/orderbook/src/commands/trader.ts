@@ -45,9 +45,11 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
     else if (bad === 'fail') await checkFile(orders, signal)
     await runAdmitted(run, async (node) => {
       const source = sourceOf(options, output)
-      const totals = await runTrader({ ...node, source, emit: printEvents(output), ...(rate !== undefined && { rate }) })
+      const onEnd = ({ takenBefore }: { readonly takenBefore: number }): void => {
+        if (takenBefore > 0) logger.warn('%s', skippedWarning(takenBefore, orders))
+      }
+      const totals = await runTrader({ ...node, source, emit: printEvents(output), onEnd, ...(rate !== undefined && { rate }) })
       if (orders !== undefined && totals.sent + totals.takenBefore === 0) logger.warn(`${orders} has no orders, so nothing was sent`)
-      if (totals.takenBefore > 0) logger.warn('%s', skippedWarning(totals.takenBefore, orders))
       printEvents(output)('totals', { ...totals })
     })
   },

@@ -24,6 +24,8 @@ export interface TraderOptions {
   readonly emit: Emit
   /** Receives each batch just before it is sent, including resent ones. */
   readonly onSend?: (instructions: readonly TraderInstruction[]) => void
+  /** Receives the totals when the trader ends, also after an error or an abort. */
+  readonly onEnd?: (totals: TraderTotals) => void
 }
 
 const STATUS_MS = 500
@@ -59,6 +61,6 @@ export async function runTrader(options: TraderOptions): Promise<TraderTotals> {
         await sleep(clock, STATUS_MS, { signal: over })
       }
     },
-  )
+  ).finally(() => options.onEnd?.(sender.totals))
   return sender.totals
 }
