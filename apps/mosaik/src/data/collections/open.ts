@@ -4,6 +4,7 @@ import { MosaikError } from '@mosaik/node'
 import type { Collection, Collections, Database, Definition } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState } from '../../monitor/index.ts'
+import { MAY_BE_STARTING } from './copy.ts'
 import { definitionFor, isCalled, nameOrIdOf } from './find.ts'
 import { otherGroup, retryEarlyTicket, validatorsOf } from './tickets.ts'
 
@@ -109,11 +110,10 @@ async function untilOnline(
   wait: (signal: AbortSignal) => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {
-  const late = (): Error =>
-    new MosaikError(
-      'ERR_OFFLINE',
-      `the collection cannot be read or written now: ${handle.group.status().missing ?? 'its state is still being transferred'}`,
-    )
+  const late = (): Error => {
+    const why = `the collection cannot be read or written now: ${handle.group.status().missing ?? 'its state is still being transferred'}`
+    return new MosaikError('ERR_OFFLINE', handle.group.leader === undefined ? `${MAY_BE_STARTING}. Otherwise ${why}` : why)
+  }
   const online = (ms: number): Promise<void> => deadline(client.network.discovery.endpoint.clock, ms, wait, late, { signal })
   try {
     await retryEarlyTicket(client, signal, () => online(ONLINE_MS)).catch((error: unknown) => {
