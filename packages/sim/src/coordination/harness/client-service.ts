@@ -3,6 +3,10 @@ import type { CoordinationRun } from './run.ts'
 
 /** The longest time for which a client may wait while it can reach a leader with a majority, in ms. */
 const WAIT_MS = 3_500
+/** Time after which a client leaves a silent replica, in ms. */
+const SILENCE_MS = 1_500
+/** Time for which a client remembers that a replica has failed it, in ms. */
+const AVOID_MS = 30_000
 /** Time without a leader after which a client accepts another lineage, in ms. */
 const LINEAGE_MS = 30_000
 /** The default of discovery's `announceInterval`. */
@@ -38,12 +42,23 @@ export class ClientServiceOracle {
     if (leader === undefined) return void (this.#offer = undefined)
     const key = `${leader.lineage} ${leader.handle.group.term} ${client.lineage}`
     if (this.#offer?.key !== key) this.#offer = { key, since: now }
-    const limit = WAIT_MS + ((client.lineage ?? leader.lineage) === leader.lineage ? 0 : LINEAGE_MS)
+    const limit = WAIT_MS + this.#detours(running) * SILENCE_MS + ((client.lineage ?? leader.lineage) === leader.lineage ? 0 : LINEAGE_MS)
     for (const { what, calledAt } of [{ what: 'the wait for a replica', calledAt: this.#offlineSince }, ...client.calls]) {
       const waited = now - Math.max(calledAt, this.#offer.since, this.#resentAt)
       if (waited > limit)
         this.#run.violate('clients-are-served', `${what} on ${client.name} has taken ${waited} ms while ${leader.name} led`)
     }
+  }
+
+  /**
+   * Returns the number of cut-off replicas, beyond its own, that the client may try in vain. After broken connections it may have
+   * only replicas that have failed it, and it tries those in the order of their failures.
+   */
+  #detours(running: readonly CoordinationMember[]): number {
+    const { now, faults } = this.#run
+    const client = this.#client
+    if (now - faults.brokenAt(client) > AVOID_MS) return 0
+    return Math.max(0, running.filter((each) => !each.isClient && faults.separates(client, each)).length - 1)
   }
 
   /** Returns a leader that the client can reach together with a majority of its voters, if no path is slow. */

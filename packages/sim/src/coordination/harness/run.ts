@@ -17,7 +17,7 @@ const SHARED_RULES = {
   'one-job-one-replica':
     'a handler that blocks or crashes its process does not cost the group its majority (docs/reference/coordination.md)',
   'calls-succeed': 'a call fails only while the group is interrupted (docs/consistency.md)',
-  'clients-are-served': 'a client that can reach a leader with a majority waits at most 3.5 s (packages/sim/README.md)',
+  'clients-are-served': 'a client that can reach a leader with a majority waits about 3.5 s at most (packages/sim/README.md)',
   'work-ends': 'without faults, all work that was begun is finished (docs/consistency.md)',
   'replicas-converge': 'without faults, all replicas come online and have the same state (docs/consistency.md)',
   'derived-state': "a state machine's indexes and sums follow from its entries and timers (Agenda, JobIndex, DatabaseState.memory)",
