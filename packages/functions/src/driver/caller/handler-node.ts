@@ -19,7 +19,7 @@ const SLEPT_MS = 2_000
 
 /**
  * - `idle`: there is no link, and the next call opens one.
- * - `opening`: a link is being opened, or tested after a sleep, and calls wait for it.
+ * - `opening`: a link is being opened, or tested after a sleep or a long idle time, and calls wait for it.
  * - `open`: the link takes calls.
  * - `doubtful`: the link is slow to open, or is being replaced after a loss. It takes no calls.
  * - `down`: the last attempt to open a link failed, or the node said goodbye. Its handlers are not eligible.
@@ -36,7 +36,7 @@ export interface HandlerNodeUser {
   readonly hasWaiting: boolean
   /** Whether the caller has needed this node while its link was down. */
   readonly wasMissed: boolean
-  /** Whether the caller needs a link to each of its handlers. */
+  /** Whether the caller needs each of its handlers. */
   readonly callsAll: boolean
   readonly id: FunctionId
   /** Sends up to `free` waiting calls, and returns the number of places that are left. */
@@ -68,6 +68,8 @@ export class HandlerNode implements OutboundLinkEvents {
   #openedAt = 0
   /** Time until which the process has run without a sleep, by the wall clock, because only that includes a system's sleep. */
   #awakeAt = 0
+  /** Whether no recent call has needed the link, which is open only to hold the connection. */
+  #isSpare = false
   #cancelTimer = (): void => {}
 
   constructor(host: HandlerNodeHost, peerId: PeerId) {
@@ -93,15 +95,17 @@ export class HandlerNode implements OutboundLinkEvents {
   }
 
   send(attempt: CallAttempt): void {
-    if (this.#state === 'open' && !this.#hasSlept) return this.#link?.send(attempt)
+    if (this.#state === 'open' && !this.#isSpare && !this.#hasSlept) return this.#link?.send(attempt)
     this.#early.add(attempt)
     if (this.#state === 'open') this.#probe()
     else this.prepare()
+    this.#isSpare = false
   }
 
   /** Opens the link, unless there is one or it has failed. */
   prepare(): void {
     if (this.#state !== 'idle') return
+    this.#isSpare = true
     this.#state = 'opening'
     this.#after(PATIENCE_MS, () => this.#enter('doubtful'))
     this.#open()
@@ -160,19 +164,26 @@ export class HandlerNode implements OutboundLinkEvents {
 
   onGone(link: OutboundCallLink, reason: CloseReason): void {
     if (link !== this.#link) return
+    const isGoodbye = reason.code === CloseReasons.GracefulShutdown.code
+    // The loss of a spare link says nothing about the next call, unless this node has had to ask for the connection.
+    if (this.#state === 'open' && this.#isSpare && !isGoodbye && !this.#wasMissed) return this.#rest()
     const wasOpen = this.#state === 'open' || link.isProbing
     if (wasOpen && this.#host.context.clock.monotonic() - this.#openedAt >= STABLE_MS) this.#pauses = undefined
-    this.#fail(wasOpen && reason.code !== CloseReasons.GracefulShutdown.code ? 'doubtful' : 'down', reason.detail ?? reason.name)
+    this.#fail(wasOpen && !isGoodbye ? 'doubtful' : 'down', reason.detail ?? reason.name)
   }
 
   get #hasSlept(): boolean {
     return this.#host.context.clock.now() - this.#awakeAt > SLEPT_MS
   }
 
+  get #wasMissed(): boolean {
+    return this.#users.values().some(({ wasMissed }) => wasMissed)
+  }
+
   /** Whether an idle link stays open. Without it, the peer would release a connection that this node may be unable to dial. */
   get #isKept(): boolean {
-    const isInbound = (): boolean => this.#host.context.endpoint.connection?.(this.peerId)?.direction !== 'outbound'
-    return this.#users.values().some(({ callsAll, wasMissed }) => callsAll || (wasMissed && isInbound()))
+    const isNeeded = this.#wasMissed || this.#users.values().some(({ callsAll }) => callsAll)
+    return isNeeded && this.#host.context.endpoint.connection?.(this.peerId)?.direction !== 'outbound'
   }
 
   /** Holds calls back until the link has proved to work. A call that is written to a dead link would have an unknown outcome. */
@@ -241,10 +252,17 @@ export class HandlerNode implements OutboundLinkEvents {
     if (!this.#hasSlept) this.#awakeAt = this.#host.context.clock.now()
     // Calls that wait after a refusal need the link, because the handler reports its room there.
     const isAwaited = [...this.#users].some((user) => user.isRefused && user.hasWaiting)
-    const left = isAwaited || this.#isKept ? IDLE_MS : IDLE_MS - link.idleMs
+    const left = isAwaited ? IDLE_MS : IDLE_MS - link.idleMs
     if (left > 0) return this.#after(Math.min(left, AWAKE_MS), () => this.#closeIfIdle(link))
-    this.#link = undefined
+    this.#isSpare = true
+    if (this.#isKept) return this.#after(AWAKE_MS, () => this.#closeIfIdle(link))
+    this.#rest()
     void link.close(CloseReasons.Success)
+  }
+
+  #rest(): void {
+    this.#cancelTimer()
+    this.#link = undefined
     this.#enter('idle')
   }
 

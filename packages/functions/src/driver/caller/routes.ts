@@ -52,6 +52,8 @@ export class CallRoute implements HandlerNodeUser {
   /** Whether a call with `peer` has had to wait for this handler. */
   wasAwaited = false
   wasMissed = false
+  /** Whether the caller has opened a link to find out if it can dial the handler. */
+  wasTried = false
   /** The last refusal for lack of room. */
   fullness: CloseReason = FunctionCloseReasons.NoCapacity
   readonly #routes: CallRoutes
@@ -249,7 +251,7 @@ export class CallRoutes {
     if (!isSameList(views, this.handlers.value)) this.handlers.set(Object.freeze(views))
     if (!isSameList(eligible, before) || lastResort !== this.#lastResort) this.events.onChange()
     for (const route of this.#pardoned.splice(0)) route.pardon()
-    if (this.callsAll) for (const { node } of this.eligible) node.prepare()
+    if (this.callsAll) this.#tryAll()
   }
 
   /** Returns the only handler that the call may go to. Returns undefined if there is none, or if any will do. */
@@ -330,6 +332,13 @@ export class CallRoutes {
     }
     this.#offering.clear()
     this.review()
+  }
+
+  #tryAll(): void {
+    for (const route of this.eligible) {
+      if (!route.wasTried) route.node.prepare()
+      route.wasTried = true
+    }
   }
 
   #miss(matters: (route: CallRoute) => boolean): PeerId[] {
