@@ -190,7 +190,7 @@ class NodeStreams implements Streams, PeerFollower {
   onEntry(peerId: PeerId, entry: PeerEntry | undefined): void {
     if (entry === undefined) {
       this.#context.ticketRefusals.forget(peerId)
-      this.#context.reachedPeers.delete(peerId)
+      this.#context.excusedPeers.delete(peerId)
     }
     for (const producer of this.#producers.values()) producer.review(peerId, entry)
     for (const producer of this.#leaving.keys()) producer.review(peerId, entry)

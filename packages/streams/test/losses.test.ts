@@ -133,7 +133,8 @@ test.for([61, 67])('disconnect: a sole consumer stays for %d s on a slow link, a
 test.for([
   ['reads slowly', false, 'read faster'],
   ['has a slow link', true, 'check the link'],
-])('a consumer that %s is told what would help', ([, isLinkSlow, remedy]) =>
+  ['once paused, and now has a slow link', true, 'check the link', 40, 'has missed'],
+])('a consumer that %s is told what would help', ([, isLinkSlow, remedy, backlog = 0, loss = 'was cut off by']) =>
   scenario(async ({ world, a, b }) => {
     const { logger, warnings } = listener()
     const far = await world.node({ logger })
@@ -141,13 +142,16 @@ test.for([
     collect(b.streams.consume(Blobs))
     const consumer = far.streams.consume(Blobs, { bufferSize: 64 })
     await producer.when.subscribed({ minimumOf: 2 })
-    if (isLinkSlow) {
-      world.sim.shapePath(a.endpoint, far.endpoint, { bandwidth: 100_000 })
-      collect(consumer)
+    const sendSlowly = async (count) => {
+      for (let i = 0; i < count; i++) await Promise.all([producer.send(new Uint8Array(1)), world.pass('10ms')])
     }
+    await sendSlowly(backlog)
+    if (isLinkSlow) collect(consumer)
+    await sendSlowly(2 * backlog)
+    if (isLinkSlow) world.sim.shapePath(a.endpoint, far.endpoint, { bandwidth: 100_000 })
     for (let i = 0; i < 200; i++) await producer.send(new Uint8Array(10_000))
     await world.pass('30s')
-    expect(warnings.join()).toContain('was cut off by')
+    expect(warnings.join()).toContain(loss)
     expect(warnings).toEqual(warnings.map(() => expect.stringContaining(remedy)))
   }),
 )

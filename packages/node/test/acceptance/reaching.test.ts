@@ -265,6 +265,20 @@ describe('a new producer that cannot be dialled', { tags: ['slow'] }, () => {
       await producer.close()
       expect(consumers.at(-1)!.tryReceive()).toEqual({ ok: true, datum: 'tea' })
       expect(market.warningsOf(node, 'without 19 of its consumers')).toHaveLength(1)
+
+      const next = node.streams.produce(Orders)
+      await next.send('coffee')
+      await next.close()
+      expect(market.warningsOf(node, 'has sent its items without')).toHaveLength(1)
+    }))
+
+  it('blames no firewall if it closes before its dials have had their time', () =>
+    inMarket(async (market) => {
+      const { node } = await amongFirewalls(market, 4)
+      const producer = node.streams.produce(Orders, { onlineWhen: { minimumOf: 1 } })
+      await producer.send('tea')
+      await producer.close()
+      expect(market.warningsOf(node, 'has sent its items without')).toEqual([])
     }))
 
   it('does not blame a firewall for a consumer that has died', () =>
@@ -399,6 +413,39 @@ describe('a caller that cannot dial one of two handlers', { tags: ['slow'] }, ()
       await Promise.all([calls, wait as Promise<void>])
     }),
   )
+})
+
+describe('a caller that has been idle since a callAll', { tags: ['slow'] }, () => {
+  /** The handlers start last, so they dial the caller, which then keeps its links to them. */
+  async function idleCaller({ start, pass }: Market) {
+    const node = await start()
+    const handlers = [await start({ bootstrap: node.local.addresses }), await start({ bootstrap: node.local.addresses })] as const
+    for (const { functions } of handlers) functions.serve(Double, (n) => 2 * n)
+    const double = node.functions.caller(Double)
+    await double.when.available({ minimumOf: 2 })
+    await double.callAll(1)
+    await pass(120)
+    expect(handlers.map(({ local }) => node.discovery.endpoint.connection?.(local.id)?.direction)).toEqual(['inbound', 'inbound'])
+    return { node, handlers, double }
+  }
+
+  it('gives no call to a handler that has just frozen', () =>
+    inMarket(async (market) => {
+      const { handlers, double } = await idleCaller(market)
+      market.world.pause(handlers[0])
+      expect(await Promise.all(Array.from({ length: 20 }, () => double.call(1)))).toEqual(Array(20).fill(2))
+      market.world.resume(handlers[0])
+    }))
+
+  it('calls all handlers as soon as a partition has healed', () =>
+    inMarket(async (market) => {
+      const { node, handlers, double } = await idleCaller(market)
+      const heal = market.world.partition([node], handlers)
+      await market.pass(20)
+      heal()
+      await market.pass(0.1)
+      expect([...(await double.callAll(1)).values()]).toEqual(Array(2).fill({ status: 'fulfilled', value: 2 }))
+    }))
 })
 
 it('a replica dials the client that cannot dial it', { tags: ['slow'] }, () =>

@@ -30,8 +30,8 @@ export class StreamsContext extends PeerContext implements ChannelContext {
   readonly ticketRefusals: TicketRefusals
   readonly redialer: Redialer
   readonly consumerDialer: ConsumerDialer = new ConsumerDialer(this)
-  /** The peers of the catalog that have subscribed to a producer of this node, and so can reach it. */
-  readonly reachedPeers: Set<PeerId> = new Set()
+  /** The peers that no producer reports as unconnected: a warning has named them, or they have subscribed and so can reach this node. */
+  readonly excusedPeers: Set<PeerId> = new Set()
   /** Monotonic time at which the node's streams were created. */
   readonly createdAt: number = this.clock.monotonic()
 

@@ -86,8 +86,8 @@ export class Upstream implements Subscriber {
   #synced = false
   /** Whether the previous subscription ended because the connection was lost, and not by the producer's decision. */
   #lost = false
-  /** Whether the queue has ever been half full. If not, the program reads as fast as the items arrive. */
-  hasBacklogged = false
+  /** What has arrived since the queue was last half full, as a multiple of the queue's capacity. */
+  #sinceBacklog = Infinity
   /** Whether the previous subscription ended with the close reason `TooSlow`. */
   #slow = false
   /** Monotonic time of the producer's last answer, if that was a refusal and neither entry has changed since. */
@@ -217,11 +217,17 @@ export class Upstream implements Subscriber {
     }
   }
 
+  /** Whether the queue has been half full lately. If not, the program reads as fast as the items arrive. */
+  get hasBacklogged(): boolean {
+    return this.#sinceBacklog < 1
+  }
+
   /** Counts a decoded item towards the queue's size and the channel's statistics. Called just before it is queued. */
   count(bytes: number): void {
     this.#queued += 1
     this.#queuedBytes += bytes
-    this.hasBacklogged ||= 2 * this.#queued >= this.bufferSize || 2 * this.#queuedBytes >= WINDOW_BYTES
+    if (2 * this.#queued >= this.bufferSize || 2 * this.#queuedBytes >= WINDOW_BYTES) this.#sinceBacklog = 0
+    else this.#sinceBacklog += Math.max(1 / this.bufferSize, bytes / WINDOW_BYTES)
     const channel = this.channel
     // The channel can be gone here, because the application's codec may have closed the consumer while it decoded the
     // item.

@@ -78,11 +78,11 @@ export class ConsumerSearch {
 
   #report(peers: readonly PeerId[]): void {
     if (peers.length === 0 || this.#producer.stats.datums === 0) return
-    const { endpoint, logger, reachedPeers } = this.#context
-    // A peer that has subscribed before is behind no firewall, and has probably died.
-    const missing = new Set(this.#producer.missingPeers()).difference(reachedPeers)
+    const { endpoint, logger, excusedPeers } = this.#context
+    const missing = new Set(this.#producer.missingPeers()).difference(excusedPeers)
     const apart = peers.filter((peerId) => missing.has(peerId) && !endpoint.connections.value.has(peerId) && this.#skipped.delete(peerId))
     if (apart.length === 0) return
+    for (const peerId of apart) excusedPeers.add(peerId)
     logger.warn(
       'the producer of %s has sent its items without %d of its consumers, to which it has no connection (%s); if they are running, open the port of this node or theirs, or set `relay` on both',
       this.#producer.name,

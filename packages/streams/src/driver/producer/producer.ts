@@ -375,7 +375,7 @@ export class StreamProducer implements Producer<unknown> {
 
   #admitted(downstream: Downstream, until: number | 'never'): void {
     this.#search.forget(downstream.channel.peerId)
-    this.#context.reachedPeers.add(downstream.channel.peerId)
+    this.#context.excusedPeers.add(downstream.channel.peerId)
     this.#metrics.accepted.add()
     this.#expireAt(downstream, until)
     this.#changed()
@@ -478,8 +478,9 @@ export class StreamProducer implements Producer<unknown> {
   async #close(): Promise<void> {
     this.#withdraw()
     this.#stopLateWarning()
-    this.#firstSends.end()
+    // In this order, the search reports no consumer whose dial has not had its time.
     this.#search.close()
+    this.#firstSends.end()
     this.#fanout.close()
     this.#connectedPeers.leave()
     this.#errorWritable?.()
