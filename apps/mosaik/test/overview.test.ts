@@ -324,3 +324,10 @@ it.each([
   const overview = look(observedNode('m0', { groups: [group('prices', { members }), group('stock', { members })] }))
   expect(diagnose(overview, NOW).filter(({ check }) => check === 'zones')).toMatchObject(findings)
 })
+
+it('doctor shows the warning about restored volumes before later ones', () => {
+  const texts = ['sql waits: a', 'sql is in conflict', 'sql is in conflict', 'sql is in conflict', 'returned from older copies']
+  const warnings = texts.map((text) => ({ name: 'a', text, count: 1, lastAt: NOW }))
+  const logged = diagnose({ ...look(observedNode('a')), warnings }, NOW).filter(({ check }) => check === 'log')
+  expect(logged.map(({ text }) => text.split(',')[0])).toEqual([texts[4], texts[1], texts[2]].map((text) => `a: ${text}`))
+})

@@ -29,9 +29,9 @@ const MIN_ZONES = 3
  */
 export function diagnose(overview: Overview, now: number): readonly Finding[] {
   const nodes = overview.nodes.filter(({ isVisitor }) => !isVisitor)
-  // Each member of a stopped group warns that it waits. That must not hide an earlier warning with the cause.
-  const isWait = ({ text }: { readonly text: string }): number => Number(text.includes(' waits: '))
-  const warnings = overview.warnings.toSorted((a, b) => isWait(a) - isWait(b))
+  // Each member of a stopped group warns that it waits, or is in conflict. That must not hide an earlier warning with the cause.
+  const rankOf = ({ text }: { readonly text: string }): number => (text.includes('older copies') ? -1 : Number(text.includes(' waits: ')))
+  const warnings = overview.warnings.toSorted((a, b) => rankOf(a) - rankOf(b))
   return [
     reachability(
       nodes.filter(({ isClient }) => isClient !== true),
