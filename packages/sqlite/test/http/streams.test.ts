@@ -234,6 +234,37 @@ it('a write that is refused for its size passes the turn on, and fails COMMIT on
   }),
 )
 
+it.each(['announced', 'chunked', 'steps'])('a COMMIT cannot overtake the 413 of another node (%s)', { tags: ['slow'] }, (how) =>
+  withHandlers(async ({ handlers: [a, b], wait, values }) => {
+    const stream = streamOn(a)
+    await stream.send('BEGIN', INSERT)
+    const requests = how === 'steps' ? Array(262_145).fill(AUTOCOMMIT) : [execute(INSERT.padEnd(2 ** 24))]
+    const body = JSON.stringify({ baton: stream.baton, requests })
+    const { request, done } = begin(b, undefined, how === 'announced' ? { 'content-length': `${body.length}` } : {})
+    request.write(body.slice(0, 20))
+    await wait(100)
+    request.end(body.slice(20))
+    expect(await done).toMatchObject({ status: 413 })
+    expect(await stream.send('COMMIT')).toEqual(['ERR_UNKNOWN'])
+    expect(await values()).toEqual([])
+  }),
+)
+
+it('a 413 waits 5 s for a node that does not reply', { tags: ['slow'] }, () =>
+  withHandlers(async ({ handlers: [a], pods: [{ network }], wait, world }) => {
+    const silent = await world.node('shop', { bootstrap: [...network.local.addresses] })
+    const name = network.functions.describe().find(({ role }) => role === 'handler')?.name as string
+    silent.functions.serve(defineStreamingFunction<unknown, unknown>(name), async function* () {
+      yield await wait(20_000)
+    })
+    await wait(5_000)
+    const stream = Object.assign(streamOn(a), { baton: `${silent.local.id}.${'0'.repeat(32)}.1` })
+    const began = world.clock.monotonic()
+    expect(await stream.send(INSERT.padEnd(2 ** 24))).toEqual([413, 'SQLITE_TOOBIG'])
+    expect(world.clock.monotonic() - began).toBeCloseTo(5_000, -2)
+  }),
+)
+
 it('a node without room drops the rows that another node has read for it', { tags: ['slow'] }, () =>
   withHandlers(async ({ handlers: [a, b] }) => {
     const stream = streamOn(a, b)

@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock } from '@mosaik/core'
 import { IMPORT_ADVICE, ProtocolError } from '../logic/errors.ts'
 import type { Room, Share } from '../logic/room.ts'
+import { LEADING_BYTES } from '../wire/requests.ts'
 import type { Reply } from '../wire/responses.ts'
 
 const MIB = 2 ** 20
@@ -12,6 +13,8 @@ const MAX_BODY_BYTES = 16 * MIB
 const PACE = { bytes: MIB, ms: 10_000 }
 /** Time for which the rest of a refused body is discarded, ms. Closing at once could reset the connection before the caller has the response. */
 const LINGER_MS = 5_000
+/** Time for which a body that is refused by its header may take to show its first bytes, ms. */
+const START_MS = 2_000
 
 const tooBig = (): Error => new ProtocolError('SQLITE_TOOBIG', `the body has over 16 MiB; split it. ${IMPORT_ADVICE}`, 413)
 const tooSlow = (): Error => new ProtocolError('ERR_TIMEOUT', 'under 1 MiB of the body has arrived in 10 s; send it faster', 408)
@@ -21,10 +24,10 @@ const tooMany = (): Error =>
 export class Bodies {
   readonly #clock: Clock
   readonly #room: Room
-  readonly #onTooBig: (start: Uint8Array) => void
+  readonly #onTooBig: (start: Uint8Array) => Promise<void>
 
-  /** `onTooBig` gets the first bytes of each body that is refused for its size. */
-  constructor(clock: Clock, room: Room, onTooBig: (start: Uint8Array) => void) {
+  /** `onTooBig` gets the first bytes of each body that is refused for its size. The refusal waits for it. */
+  constructor(clock: Clock, room: Room, onTooBig: (start: Uint8Array) => Promise<void>) {
     this.#clock = clock
     this.#room = room
     this.#onTooBig = onTooBig
@@ -43,10 +46,7 @@ export class Bodies {
   }
 
   #read(request: IncomingMessage, share: Share): Promise<Uint8Array> {
-    if (Number(request.headers['content-length']) > MAX_BODY_BYTES) {
-      request.once('data', this.#onTooBig)
-      throw tooBig()
-    }
+    if (Number(request.headers['content-length']) > MAX_BODY_BYTES) return this.#refuseAnnounced(request)
     return new Promise((resolve, reject) => {
       const chunks: Uint8Array[] = []
       let bytes = 0
@@ -59,21 +59,47 @@ export class Bodies {
         bytes += chunk.length
         share.take(chunk.length)
         if (bytes > MAX_BODY_BYTES) {
-          this.#onTooBig(chunks[0] as Uint8Array)
-          end(tooBig())
+          resolve(this.#refuse(chunks))
+          stop()
         } else if (share.free < 0) end(tooMany())
       }
       const end = (error?: Error): void => {
-        cancel()
-        request.off('data', onData).off('end', end)
         if (error === undefined) resolve(Buffer.concat(chunks))
         else reject(error)
+        stop()
+      }
+      const stop = (): void => {
+        cancel()
+        request.off('data', onData).off('end', end)
         chunks.length = 0
       }
       watch(0)
       request.on('data', onData).on('end', end)
       request.on('error', () => end(new ProtocolError('ERR_CLOSED', 'the connection has ended within the body')))
     })
+  }
+
+  /** First bytes that come after the refusal still reach `onTooBig`. */
+  #refuseAnnounced(request: IncomingMessage): Promise<never> {
+    return new Promise((_, reject) => {
+      const chunks: Uint8Array[] = []
+      let bytes = 0
+      const cancel = this.#clock.after(START_MS, () => reject(tooBig()))
+      const onData = (chunk: Uint8Array): void => {
+        chunks.push(chunk)
+        bytes += chunk.length
+        if (bytes < LEADING_BYTES) return
+        cancel()
+        request.off('data', onData)
+        this.#refuse(chunks).catch(reject)
+      }
+      request.on('data', onData)
+    })
+  }
+
+  async #refuse(chunks: readonly Uint8Array[]): Promise<never> {
+    await this.#onTooBig(Buffer.concat(chunks, LEADING_BYTES))
+    throw tooBig()
   }
 
   send(request: IncomingMessage, response: ServerResponse, { status, body }: Reply, headers: Readonly<Record<string, string>>): void {

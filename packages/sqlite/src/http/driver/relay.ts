@@ -11,6 +11,8 @@ import type { StreamCall, StreamTable } from './stream-table.ts'
 
 /** Time for which a node may be missing among the handlers, ms. One that has just started is not yet listed, and one that stops still replies. */
 const GRACE_MS = 1_000
+/** Longest time for which a 413 waits until the stream's node has rolled back, ms. */
+const REFUSAL_MS = 5_000
 /** A result of a function has at most 16 MiB, and a response may have more. */
 const PIECE_BYTES = 2 ** 20
 const CLOSE_BODY = Buffer.from('{"requests":[{"type":"close"}]}')
@@ -77,8 +79,20 @@ export class StreamRelay {
 
   /** Rolls back a stream of another node. That node does so whether the baton is valid or used. */
   abandon(place: StreamPlace): void {
+    void this.#close(place, CLOSE_BODY)
+  }
+
+  /** Rolls back the stream of a request that is refused for its size, and waits for that, because a COMMIT could overtake the call. */
+  refuse(place: StreamPlace): Promise<void> {
+    return new Promise((resolve) => {
+      const cancel = this.#table.siblings.calls.endpoint.clock.after(REFUSAL_MS, resolve)
+      void this.#close(place, CLOSE_BODY).then(cancel).then(resolve)
+    })
+  }
+
+  async #close(place: StreamPlace, body: Uint8Array): Promise<void> {
     const { logger } = this.#table.siblings.calls.endpoint
-    withoutContext(() => this.#call(place, 'pipeline', CLOSE_BODY)).catch((error: Error) => logger.debug('%s', error.message))
+    await withoutContext(() => this.#call(place, 'pipeline', body)).catch((error: Error) => logger.debug('%s', error.message))
   }
 
   #untilListed(peer: string, isListed: boolean, signal?: AbortSignal): Promise<unknown> {

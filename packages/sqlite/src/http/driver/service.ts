@@ -1,6 +1,7 @@
 import { withoutContext } from '@mosaik/core/internal'
 import type { Functions } from '@mosaik/functions'
 import { SqlHandle } from '../../sql/driver/client.ts'
+import { ProtocolError } from '../logic/errors.ts'
 import type { Room, Share } from '../logic/room.ts'
 import { readBaton, type StreamPlace } from '../wire/batons.ts'
 import { batonIn, type BodyKind, leadingBaton, parseBody, requestsIn } from '../wire/requests.ts'
@@ -36,9 +37,9 @@ export class SqlService {
   }
 
   /** Ends the stream of a body that is too large to be read, because some clients keep their baton, and could commit without that body. */
-  refuse(start: Uint8Array): void {
+  async refuse(start: Uint8Array): Promise<void> {
     const { state } = readBaton(leadingBaton(start))
-    if (typeof state !== 'string') this.#abandon(state)
+    if (typeof state !== 'string') await this.#refuse(state)
   }
 
   /** Rejects with the error for an HTTP status. `signal` aborts if the caller disconnects. `share` counts the results. */
@@ -53,7 +54,8 @@ export class SqlService {
       const call: StreamCall = { kind, requests: requestsIn(body, kind), signal, share }
       return (place && (await this.#continue(place, call, bytes))) ?? (await this.#table.runNew(baton, call))
     } catch (error) {
-      if (!signal.aborted) abandon()
+      if (place && error instanceof ProtocolError && error.status === 413) await this.#refuse(place)
+      else if (!signal.aborted) abandon()
       throw error
     }
   }
@@ -64,6 +66,11 @@ export class SqlService {
 
   async #continue(place: StreamPlace, call: StreamCall, bytes: Uint8Array): Promise<Reply | undefined> {
     return await (this.#isHere(place) ? this.#table.continue(place, () => call) : this.#relay?.pass(place, call, bytes))
+  }
+
+  async #refuse(place: StreamPlace): Promise<void> {
+    if (this.#isHere(place)) this.#table.abandon(place)
+    else await this.#relay?.refuse(place)
   }
 
   #abandon(place: StreamPlace): void {

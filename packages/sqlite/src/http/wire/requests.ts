@@ -3,6 +3,8 @@ import { ProtocolError } from '../logic/errors.ts'
 
 /** Most requests and steps in one body, and most statements in a sequence. One command of 16 MiB holds fewer. */
 export const MAX_STEPS = 262_144
+/** The part of an unread body in which its baton is sought. */
+export const LEADING_BYTES = 256
 const MAX_CONDITION_DEPTH = 64
 /** Limits of a body's lists and objects, which take far more memory than their text. Valid requests stay below both. */
 const NESTING = { levels: 256, count: 2 ** 21 }
@@ -77,7 +79,7 @@ export const batonIn = ({ baton = null }: JsonObject): string | null => (baton =
 
 /** Finds the baton in the first bytes of a body that is not read, where libSQL's clients put it. */
 export const leadingBaton = (start: Uint8Array): string | null =>
-  /^\s*\{\s*"baton"\s*:\s*"([^"]*)"/.exec(Buffer.from(start.subarray(0, 256)).toString())?.[1] ?? null
+  /^\s*\{\s*"baton"\s*:\s*"([^"]*)"/.exec(Buffer.from(start).toString())?.[1] ?? null
 
 /** A cursor is one request of the type `batch`. */
 export function requestsIn(body: JsonObject, kind: BodyKind): StreamRequest[] {
