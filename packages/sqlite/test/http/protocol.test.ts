@@ -350,6 +350,15 @@ describe('limits', () => {
     expect(await post(handler, { requests })).toMatchObject({ status: 413 })
   })
 
+  it('a body over 16 MiB fails its transaction up to the COMMIT, also if it begins with a read', async () => {
+    const { client, stream } = await start()
+    await stream.send('BEGIN', 'INSERT INTO t VALUES (1)')
+    for (let i = 0; i < 2; i++)
+      expect(await stream.send('SELECT 1'.padEnd(16 * MIB), 'INSERT INTO t VALUES (2)')).toEqual([413, 'SQLITE_TOOBIG'])
+    expect(await stream.send('INSERT INTO t VALUES (3)', 'COMMIT', AUTOCOMMIT)).toEqual(['SQLITE_TOOBIG', 'SQLITE_TOOBIG', true])
+    expect(await column(client, 'SELECT v FROM t')).toEqual([])
+  })
+
   it('bodies that fill 128 MiB refuse further ones until they end', async () => {
     const { handler, stream } = await start()
     const piece = Buffer.alloc(16 * MIB)

@@ -228,7 +228,9 @@ it('a write that is refused for its size passes the turn on, and fails COMMIT on
       request.end(body)
       expect(await done).toMatchObject({ status: 413, text: expect.stringContaining('--sql-restore') })
       await expectUnlocked()
-      expect(await stream.send('COMMIT')).toEqual(['ERR_UNKNOWN'])
+      expect(await post(b, { baton: stream.baton, requests: [execute('COMMIT')] })).toMatchObject({
+        results: [{ error: { code: 'SQLITE_TOOBIG', message: expect.stringContaining('--sql-restore') } }],
+      })
     }
     expect(await values()).toEqual([])
   }),
@@ -245,7 +247,7 @@ it.each(['announced', 'chunked', 'steps'])('a COMMIT cannot overtake the 413 of 
     await wait(100)
     request.end(body.slice(20))
     expect(await done).toMatchObject({ status: 413 })
-    expect(await stream.send('COMMIT')).toEqual(['ERR_UNKNOWN'])
+    expect(await stream.send('COMMIT')).toEqual(['SQLITE_TOOBIG'])
     expect(await values()).toEqual([])
   }),
 )

@@ -16,6 +16,8 @@ const REFUSAL_MS = 5_000
 /** A result of a function has at most 16 MiB, and a response may have more. */
 const PIECE_BYTES = 2 ** 20
 const CLOSE_BODY = Buffer.from('{"requests":[{"type":"close"}]}')
+/** No caller's body that is passed on has this baton. A node of 0.12 ignores it, and closes the stream. */
+const REFUSAL_BODY = Buffer.from('{"baton":"too-large","requests":[{"type":"close"}]}')
 /** The codes of a call that has not run. */
 const NOT_RUN: readonly unknown[] = ['ERR_OFFLINE', 'ERR_BUSY', 'ERR_NOT_ALLOWED']
 
@@ -86,7 +88,7 @@ export class StreamRelay {
   refuse(place: StreamPlace): Promise<void> {
     return new Promise((resolve) => {
       const cancel = this.#table.siblings.calls.endpoint.clock.after(REFUSAL_MS, resolve)
-      void this.#close(place, CLOSE_BODY).then(cancel).then(resolve)
+      void this.#close(place, REFUSAL_BODY).then(cancel).then(resolve)
     })
   }
 
@@ -118,6 +120,7 @@ export class StreamRelay {
 async function* serve(table: StreamTable, [baton, kind, body]: Passed, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   const { state } = readBaton(baton)
   if (typeof state === 'string') return
+  if (REFUSAL_BODY.equals(body)) return table.refuse(state)
   const share = table.room.share()
   try {
     const reply = await table.continue(state, () => ({ kind, requests: requestsIn(parseBody(body), kind), signal, share }))

@@ -69,7 +69,7 @@ export class SqlService {
   }
 
   async #refuse(place: StreamPlace): Promise<void> {
-    if (this.#isHere(place)) this.#table.abandon(place)
+    if (this.#isHere(place)) this.#table.refuse(place)
     else await this.#relay?.refuse(place)
   }
 

@@ -68,6 +68,13 @@ export class StreamTable implements StreamHost {
     this.#release(id)
   }
 
+  /** Ends the stream of a request that is refused for its size. The baton of a transaction stays valid, so that its COMMIT tells why. */
+  refuse(place: StreamPlace): void {
+    const held = this.#held.get(place.id)
+    if (held?.turn === place.turn && !held.stream.isAutocommit) held.stream.lose('too-large')
+    else this.abandon(place)
+  }
+
   /** Rolls back the transactions, because nobody can continue them, and the other writers would have to evict them. */
   stop(): void {
     this.isStopping = true
