@@ -91,6 +91,11 @@ describe('statements', () => {
     const few = [
       execute('INSERT INTO t VALUES (?)'),
       execute('INSERT INTO t VALUES (:v)'),
+      execute("/* a::b */ REPLACE INTO t VALUES ('@' || $a::b)"),
+      execute('WITH one AS (SELECT ?) INSERT INTO t SELECT * FROM one'),
+      execute('UPDATE t SET v = ?'),
+      execute('DELETE FROM t WHERE v IS ?'),
+      execute('CREATE TABLE copy AS SELECT ?'),
       execute('INSERT INTO t VALUES (?2)', { args: [value] }),
       execute('INSERT INTO t VALUES (:a + ?)', { args: [value] }),
       execute('INSERT INTO t VALUES (:a + ?)', { named_args: [{ name: 'a', value }] }),
@@ -104,6 +109,20 @@ describe('statements', () => {
     expect(await stream.send(enough, 'EXPLAIN QUERY PLAN SELECT ?')).toEqual([['3'], [expect.any(String)]])
     expect(await stream.send(execute('SELECT :a + ?1', { named_args: [{ name: 'a', value }] }))).toEqual([['2']])
     expect(await column(client, 'SELECT v FROM t UNION ALL SELECT ?')).toEqual([null])
+  })
+
+  it('are left to SQLite if they only seem to have parameters', async () => {
+    const { stream } = await start()
+    const wrong = [
+      'SELECT v::text FROM t',
+      'SELECT @@version',
+      'SELCT ?',
+      'PRAGMA table_info(?)',
+      'CREATE VIEW one AS SELECT ?',
+      'CREATE TRIGGER one AFTER INSERT ON t BEGIN SELECT ?; END',
+    ]
+    expect(await stream.send(...wrong)).toEqual(wrong.map(() => 'SQLITE_ERROR'))
+    expect(await stream.send('CREATE VIRTUAL TABLE words USING fts4(a, tokenize=simple @x)')).toEqual(['ok'])
   })
 
   it('leave their transaction open if SQLite refuses a value, or a read is too large', async () => {
