@@ -389,6 +389,19 @@ describe('limits', () => {
     expect(await stream.send('SELECT 1')).toEqual([['1']])
   })
 
+  it('a write that got 503 can be repeated in its transaction', async () => {
+    const { client, handler, stream } = await start()
+    await stream.send('BEGIN', 'INSERT INTO t VALUES (1)')
+    const piece = Buffer.alloc(16 * MIB)
+    const slow = Array.from({ length: 8 }, () => begin(handler))
+    for (const { request } of slow) request.write(piece)
+    expect(await stream.send('INSERT INTO t VALUES (2)')).toEqual([503, 'ERR_BUSY'])
+    for (const { request } of slow) request.destroy(new Error('reset'))
+    await Promise.all(slow.map(({ done }) => done))
+    expect(await stream.send('INSERT INTO t VALUES (2)', 'COMMIT')).toEqual(['ok', 'ok'])
+    expect(await column(client, 'SELECT v FROM t')).toEqual(['1', '2'])
+  })
+
   it('results over 16 MiB say that their statement has run, and the steps after them run', async () => {
     const { stream } = await start()
     const large = `SELECT zeroblob(${7 * MIB})`
