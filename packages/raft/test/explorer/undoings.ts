@@ -58,9 +58,19 @@ export const UNDOINGS: readonly Undoing[] = [
     'lineage/recovery',
     joinWhoeverLeads,
   ),
-  undoing('two-whole-disks-never-elect-again', 'one of two servers leaves', 'election/election', ({ canCampaign }: typeof Election) => ({
-    canCampaign: (s) => canCampaign(s) && standingOf(s) === 'voter',
-  })),
+  undoing(
+    'two-whole-disks-never-elect-again',
+    'one of two servers leaves',
+    'election/election',
+    ({ canCampaign, onVote }: typeof Election) => ({
+      canCampaign: (s) => canCampaign(s) && standingOf(s) === 'voter',
+      // After a restart, `onVote` starts a campaign too. It calls its own module's `canCampaign`, which a mock cannot replace.
+      onVote(s, peer, m) {
+        if (standingOf(s) !== 'voter') delete s.commitAtStart
+        onVote(s, peer, m)
+      },
+    }),
+  ),
   undoing(
     'server-stops-when-a-client-is-killed',
     'both clients of a server are killed',
