@@ -162,7 +162,8 @@ it.each([
   ['an archive', fromArchive],
 ])('the links and pictures of the manual that is installed from %s lead to installed files and headings', (_, project) => {
   const installed = join(project.path, 'node_modules/mosaik')
-  expect(readdirSync(join(installed, 'docs'))).toEqual(readdirSync(join(root, 'docs')))
+  const forUsers = readdirSync(join(root, 'docs')).filter((name) => name !== 'ARCHITECTURE.md')
+  expect(readdirSync(join(installed, 'docs'))).toEqual(forUsers)
   expect(deadLinks(installed)).toEqual([])
 })
 
