@@ -88,7 +88,8 @@ export class FirewallRun extends RuledRun<keyof typeof FIREWALL_RULES, (typeof F
   }
 
   #guard(endpoint: Endpoint): void {
-    const [open, connect] = [endpoint.open.bind(endpoint), endpoint.connect.bind(endpoint)]
+    const open = endpoint.open.bind(endpoint)
+    const connect = endpoint.connect.bind(endpoint)
     endpoint.open = (to, protocol, options) => this.#cross(endpoint, to, options?.signal).then(() => open(to, protocol, options))
     endpoint.connect = (to, options) => this.#cross(endpoint, to, options?.signal).then(() => connect(to, options))
   }

@@ -45,7 +45,8 @@ class StreamSite {
     const run = this.#run
     const { draw } = run
     const nodes = await run.launch(draw.pick([24, 24, 44]))
-    const [sensors, others] = [nodes.slice(0, 4), nodes.slice(4)]
+    const sensors = nodes.slice(0, 4)
+    const others = nodes.slice(4)
     const count = nodes.length > 40 ? others.length - 2 : draw.int(3, 10)
     for (const node of others.splice(0, count)) this.#read(node)
     await run.pass(CONNECT_MS)
@@ -64,7 +65,8 @@ class StreamSite {
 
   #read(node: SiteNode): void {
     const { streams, discovery } = node.network
-    const [readings, prices] = [streams.consume(Readings), streams.consume(Prices)]
+    const readings = streams.consume(Readings)
+    const prices = streams.consume(Prices)
     const reader: Reader = { node, readings, received: new Set(), owed: new Map(), admittedAt: this.#run.now }
     node.mayWarn = node.isFirewalled // some sensors are behind firewalls too
     discovery.addTicket(PASS)
@@ -145,7 +147,8 @@ class StreamSite {
 
   async #break(): Promise<void> {
     const run = this.#run
-    const [sensor, { node }] = [run.draw.pick(this.#sensors), run.draw.pick(this.#readers)]
+    const sensor = run.draw.pick(this.#sensors)
+    const { node } = run.draw.pick(this.#readers)
     run.log(`break the connection of ${sensor.name} and ${node.name}`)
     sensor.mayWarn = node.mayWarn = true // of the items that they count as dropped
     run.world.breakConnection(sensor.network.discovery.endpoint, node.network.discovery.endpoint)

@@ -110,7 +110,10 @@ export function onSurvivorSnapshot(s: State, peer: Peer, snapshot: SnapshotMeta)
   if (s.recovery.fetching?.peerId !== peer.id.peerId || s.leader !== undefined) return
   const { peerId } = peer.id
   abandonFetch(s)
-  if (snapshotContradicts(s, snapshot)) return void s.recovery.contradicted.add(peerId)
+  if (snapshotContradicts(s, snapshot)) {
+    s.recovery.contradicted.add(peerId)
+    return
+  }
   if (snapshot.term >= s.term && s.role === 'candidate') becomeFollower(s, s.term, undefined)
   if (snapshot.term > s.term) setTerm(s, snapshot.term)
   if (!hasUpTo(s, snapshot)) return requestSnapshot(s, snapshot)
