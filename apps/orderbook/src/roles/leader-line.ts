@@ -45,7 +45,8 @@ export class LeaderLine<T> implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    // Of two consumers, one is a former leader. If it is dead, its items stay unconfirmed until its connection ends.
+    // A second consumer means that a former leader is still connected. If that leader is dead, its items stay unconfirmed until
+    // its connection ends.
     if (this.consumers.length > 1) {
       const late = (): Error => new MosaikError('ERR_TIMEOUT', `a former leader has not confirmed its items within ${FLUSH_MS} ms`)
       // The caller has repeated the lost items. `close` warns of those that are still unconfirmed.

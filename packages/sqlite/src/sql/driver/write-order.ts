@@ -11,7 +11,7 @@ interface Held {
   /** Resolves when the earlier writes have been sent, or have failed. */
   readonly turn: PromiseWithResolvers<void>
   readonly failure: PromiseWithResolvers<never>
-  /** The same failure, for a write whose turn has come just before it. */
+  /** The error with which `failure` was rejected. `hold` checks it, because `turn` wins the race if both have settled. */
   error?: Error
 }
 

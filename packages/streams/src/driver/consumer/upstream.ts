@@ -86,7 +86,7 @@ export class Upstream implements Subscriber {
   #synced = false
   /** Whether the previous subscription ended because the connection was lost, and not by the producer's decision. */
   #lost = false
-  /** What has arrived since the queue was last half full, as a multiple of the queue's capacity. */
+  /** Volume of the items received since the queue was last half full, as a multiple of its capacity in items or bytes. */
   #sinceBacklog = Infinity
   /** Whether the previous subscription ended with the close reason `TooSlow`. */
   #slow = false
