@@ -1,8 +1,9 @@
-/** The shop's SQLite group. It also runs on the previous release. */
+/** The shop's SQLite groups: the ledger is a machine, and the payments use `openSql`. They also run on the previous release. */
 import { groupKey } from '@mosaik/node'
 import { sqliteMachine } from '@mosaik/sqlite'
 
 export const ENTRIES_PER_ROUND = 10
+export const PAYMENTS = { key: groupKey('payments') }
 
 /** A command is a SQL script. The table has no unique key, so a write that is applied twice leaves two rows. */
 export function ledgerOptions() {

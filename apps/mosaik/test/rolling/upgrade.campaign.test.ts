@@ -16,7 +16,6 @@ const PREVIOUS = 'cb09f2ac'
 const CLIENT = 'upgraded-client.ts'
 const STEPS = ['order', 'job', 'delayed', 'child', 'parent']
 const SETUP = 'ledger-setup.ts'
-const WAY_BACK = { MOSAIK_COMPATIBLE_WITH: '0.9' }
 const NEEDS_LEVEL = 'CREATE TABLE stamps AS SELECT CURRENT_TIMESTAMP AS at'
 
 /** Has a replica call `upgrade()` and take a backup. The members compare their digests at its checkpoint. */
@@ -25,18 +24,23 @@ async function upgradeAndBackUp(shop) {
   shop.replicas.get(0).child.kill('SIGUSR2')
   await shop.until('the backup', () => existsSync(backup))
   rmSync(backup)
+  rmSync(`${shop.dataDir(0)}.payments.db`)
 }
 
-/** Reads a stopped replica's file with plain SQLite. */
-function entriesIn(dataDir) {
-  using db = new DatabaseSync(globSync(join(dataDir, '**/state/*.db'))[0], { readOnly: true })
-  const rows = db.prepare('SELECT client, number FROM entries').all()
+/** Reads a table from a stopped replica's files with plain SQLite. */
+function entriesIn(dataDir, table) {
+  const rows = globSync(join(dataDir, '**/state/*.db')).flatMap((file) => {
+    using db = new DatabaseSync(file, { readOnly: true })
+    const hasTable = db.prepare('SELECT 1 FROM sqlite_schema WHERE name = ?').get(table) !== undefined
+    return hasTable ? db.prepare(`SELECT client, number FROM ${table}`).all() : []
+  })
   return rows.map(({ client, number }) => `${client} ${number}`).sort()
 }
 
-it(
-  'a service of the previous release with clients, BullMQ and SQLite is upgraded, rolled back and upgraded again, and applies each write once',
-  async () => {
+it.each([undefined, '0.9'])(
+  'a service of the previous release with clients, BullMQ and SQLite is upgraded, rolled back and upgraded again, and applies each write once, with compatibleWith %s',
+  async (compatibleWith) => {
+    const wayBack = compatibleWith === undefined ? {} : { MOSAIK_COMPATIBLE_WITH: compatibleWith }
     using projects = createProjects()
     const project = projects.create('previous')
     await project.run(
@@ -75,16 +79,16 @@ it(
         await shop.works()
       }
     }
-    for (const place of PLACES) await startReplica(place, previous, WAY_BACK)
+    for (const place of PLACES) await startReplica(place, previous, wayBack)
     await shop.ready()
     for (let n = 0; n < 4; n++) await start(previous)
     await shop.works()
     for (const release of [current, previous, current]) {
-      await upgradeAndBackUp(shop) // the variable keeps the way back open
+      await upgradeAndBackUp(shop) // the way back stays open
       const clients = shop.living
       // Two clients roll back first, as the manual advises. The other two meet replicas that are older than they are.
       if (release === previous) await replace(clients.splice(0, 2), release)
-      await roll(release, WAY_BACK)
+      await roll(release, wayBack)
       await replace(clients, release)
     }
     await roll(current)
@@ -93,7 +97,7 @@ it(
     const counts = judge.database('shop').reader(defineMap('counts'))
     const ledger = judge.groups.join({ ...ledgerOptions(), copy: false })
     await judge.ready()
-    await expect(ledger.execute(NEEDS_LEVEL)).rejects.toThrow('is refused')
+    if (compatibleWith !== undefined) await expect(ledger.execute(NEEDS_LEVEL)).rejects.toThrow('is refused')
     await upgradeAndBackUp(shop)
     await ledger.execute(NEEDS_LEVEL)
     await shop.works()
@@ -109,7 +113,8 @@ it(
     const entries = shop.clients.flatMap(({ process, rounds }) =>
       Array.from({ length: rounds * ENTRIES_PER_ROUND }, (_, n) => `${process.name} ${n + 1}`),
     )
-    for (const place of PLACES) expect(entriesIn(shop.dataDir(place))).toEqual(entries.toSorted())
+    for (const place of PLACES)
+      for (const table of ['entries', 'payments']) expect(entriesIn(shop.dataDir(place), table)).toEqual(entries.toSorted())
   },
   400_000 * TIME_FACTOR,
 )

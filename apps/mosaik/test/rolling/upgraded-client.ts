@@ -7,8 +7,9 @@ import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { bullmqBackend } from '@mosaik/adapters/bullmq'
 import { createNetwork, defineLocks, defineMap, defineWorkQueue } from '@mosaik/node'
+import { openSql } from '@mosaik/sqlite'
 import { FlowProducer, type Job, Queue, Worker } from 'bullmq'
-import { ENTRIES_PER_ROUND, ledgerOptions } from './ledger.ts'
+import { ENTRIES_PER_ROUND, ledgerOptions, PAYMENTS } from './ledger.ts'
 
 const PACE_MS = 100
 const report = (type: string) => console.log(JSON.stringify({ type }))
@@ -29,7 +30,9 @@ const jobs = db.writer(defineWorkQueue<string>('jobs'), { copy: false })
 const [settings, backend] = [{ connection: {} }, bullmqBackend(db)]
 const [mail, flows] = [new Queue('mail', settings, backend), new FlowProducer(settings, backend)]
 const ledger = network.groups.join({ ...ledgerOptions(), copy: false })
+const payments = openSql(network, PAYMENTS)
 await network.ready()
+await payments.execute('CREATE TABLE IF NOT EXISTS payments (client TEXT, number INTEGER, receipt DEFAULT (random()))')
 const lock = await db.writer(defineLocks('locks')).acquire(name)
 
 jobs.work(
@@ -54,9 +57,21 @@ async function book(round: number) {
   equal((await ledger.query(name)).result, last)
 }
 
+/** Writes the first entry of a round on its own, and the others in a transaction. */
+async function pay(round: number) {
+  const insert = (number: number) => ({ sql: 'INSERT INTO payments (client, number) VALUES (?, ?)', args: [name, number] })
+  const first = (round - 1) * ENTRIES_PER_ROUND + 1
+  await payments.execute(insert(first))
+  using tx = await payments.transaction()
+  const { rows } = await tx.execute('SELECT max(number) FROM payments WHERE client = ?', [name])
+  equal(rows[0]?.[0], first)
+  for (let n = 1; n < ENTRIES_PER_ROUND; n++) await tx.execute(insert(first + n))
+  await tx.commit()
+}
+
 for (let round = 1; !stopping.signal.aborted; round++) {
   const data = `${name} ${round}`
-  const booked = book(round).catch(fail)
+  const booked = Promise.all([book(round), pay(round)]).catch(fail)
   await db.transaction((tx) => {
     tx.holds(lock)
     tx.in(counts).increment(`order ${data}`)
