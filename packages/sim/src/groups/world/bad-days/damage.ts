@@ -33,7 +33,9 @@ export class DamagedFiles {
   /** Names a member whose file is still damaged. Other faults may have destroyed all whole copies, and the damage then passes. */
   missing(): string | undefined {
     const sim = this.#sim
-    const run = sim.plan.groups.flatMap(({ index }) => sim.runsOf(index)).find(({ file }) => file.damage !== undefined)
+    const damaged = sim.plan.groups.flatMap(({ index }) => sim.runsOf(index)).filter(({ file }) => file.damage !== undefined)
+    // A member without a whole copy goes first, because the others may be waiting for its state.
+    const run = damaged.find((each) => !this.#hasWholeCopy(each)) ?? damaged[0]
     if (run === undefined) return undefined
     if (!this.#hasWholeCopy(run)) {
       sim.log(`no whole copy is left, so the damage at ${run.name} passes`)
