@@ -110,6 +110,33 @@ it('a new member refuses a damaged file, and its sender checks its own', { tags:
   expect(cluster.logged.join()).toContain('has sent is damaged')
 })
 
+it('a member without a checkpoint whose query fails during a transfer still gets the whole state', { tags: ['slow'] }, async () => {
+  const cluster = await startCluster(undefined, { retention: { entries: 1 } })
+  const leader = await cluster.leader()
+  const late = cluster.members.find((each) => each !== leader)
+  cluster.partition(late)
+  for (let i = 0; i < 10; i++) {
+    await cluster.write(leader, manyRows(30))
+    await cluster.pass('2s')
+  }
+  const { machine, group } = late
+  const { receiver } = machine
+  const read = Promise.withResolvers()
+  vi.spyOn(machine, 'receiver').mockImplementationOnce(() => {
+    queueMicrotask(() => {
+      vi.spyOn(machine, 'queryFailure', 'get').mockReturnValueOnce(new Error('out of memory'))
+      read.resolve(group.query('SELECT 1', { consistency: 'weak' }))
+    })
+    return receiver()
+  })
+  cluster.heal()
+  await cluster.run(read.promise)
+  await cluster.converged()
+  expect(await cluster.read(late, SUM)).toEqual([300_000])
+  expect(cluster.logged.join()).toContain('a query has failed')
+  expect(cluster.logged.join()).not.toMatch(/damaged|this member has failed/)
+})
+
 it('a large file is checked while the event loop runs, also for a restore', { tags: ['slow'] }, async () => {
   const machine = opened('CREATE TABLE t (v)')
   machine.run(manyRows(10_000))
