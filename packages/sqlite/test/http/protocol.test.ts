@@ -378,6 +378,13 @@ describe('limits', () => {
     expect(await column(client, 'SELECT v FROM t')).toEqual([])
   })
 
+  it('a body over 16 MiB leaves a stream in autocommit usable, with its stored texts', async () => {
+    const { stream } = await start()
+    await stream.send({ type: 'store_sql', sql_id: 1, sql: 'SELECT 1' })
+    expect(await stream.send('SELECT 2'.padEnd(16 * MIB))).toEqual([413, 'SQLITE_TOOBIG'])
+    expect(await stream.send({ type: 'execute', stmt: { sql_id: 1 } }, 'SELECT 2', AUTOCOMMIT)).toEqual([['1'], ['2'], true])
+  })
+
   it('bodies that fill 128 MiB refuse further ones until they end', async () => {
     const { handler, stream } = await start()
     const piece = Buffer.alloc(16 * MIB)

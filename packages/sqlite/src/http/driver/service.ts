@@ -36,7 +36,7 @@ export class SqlService {
     return this.#table.room
   }
 
-  /** Ends the stream of a body that is too large to be read, because some clients keep their baton, and could commit without that body. */
+  /** Ends the transaction of a body that is too large to be read, because some clients keep their baton, and could commit without that body. */
   async refuse(start: Uint8Array): Promise<void> {
     const { state } = readBaton(leadingBaton(start))
     if (typeof state !== 'string') await this.#refuse(state)

@@ -68,11 +68,11 @@ export class StreamTable implements StreamHost {
     this.#release(id)
   }
 
-  /** Ends the stream of a request that is refused for its size. The baton of a transaction stays valid, so that its COMMIT tells why. */
+  /** Ends the transaction of a request that is refused for its size. A current baton stays valid, so that the COMMIT tells why. */
   refuse(place: StreamPlace): void {
     const held = this.#held.get(place.id)
-    if (held?.turn === place.turn && !held.stream.isAutocommit) held.stream.lose('too-large')
-    else this.abandon(place)
+    if (held?.turn !== place.turn) this.abandon(place)
+    else if (!held.stream.isAutocommit) held.stream.lose('too-large')
   }
 
   /** Rolls back the transactions, because nobody can continue them, and the other writers would have to evict them. */
