@@ -53,7 +53,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     find: 'for (const record of missed ?? [])',
     replacement: 'for (const record of [])',
     world: 'database',
-    invariant: 'copies-are-equal',
+    invariant: 'exactly-once',
     seed: 5001,
   },
   {
@@ -66,7 +66,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     seed: 5001,
   },
   { name: 'resent-call-gets-a-new-number', ...NEW_NUMBER, world: 'map', invariant: 'increments-add-up', seed: 5009 },
-  { name: 'resent-command-gets-a-new-number', ...NEW_NUMBER, world: 'groups', invariant: 'exactly-once', seed: 5002 },
+  { name: 'resent-command-gets-a-new-number', ...NEW_NUMBER, world: 'groups', invariant: 'exactly-once', seed: 5005 },
   {
     name: 'excerpt-ignores-changes',
     file: EXCERPT,

@@ -144,7 +144,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'sourceOf(state.sequence, element)',
     replacement: 'sourceOf(state.length > 0 ? state.sequence.remove(state.length - 1) : state.sequence, element)',
     invariant: 'same-version-same-state',
-    seed: 11,
+    seed: 21,
   },
   {
     name: 'snapshot-keeps-old-entries',
@@ -160,7 +160,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'const now = tree.clone()',
     replacement: 'const now = tree',
     invariant: 'nobody-fails',
-    seed: 3,
+    seed: 8,
   },
   {
     name: 'keys-in-utf-16-order',

@@ -39,7 +39,7 @@ export const DATABASE_FAULTS: readonly Fault[] = [
     file: 'collections/src/database/machine/state.ts',
     find: '    slot.machine.receiver().commit()\n',
     replacement: '',
-    invariant: 'nobody-fails',
+    invariant: 'no-surprises',
     seed: 1,
   },
   {
@@ -55,7 +55,7 @@ export const DATABASE_FAULTS: readonly Fault[] = [
     file: 'collections/src/database/machine/snapshot.ts',
     find: '{ serial, token, attempt, holds,',
     replacement: '{ token, holds,',
-    invariant: 'nobody-fails',
+    invariant: 'no-surprises',
     seed: 1,
   },
   {
@@ -80,7 +80,7 @@ export const DATABASE_FAULTS: readonly Fault[] = [
     find: 'slot?.exists === true ? this.applyInSteps(slot, command) : undefined',
     replacement: 'undefined',
     invariant: 'work-ends',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'timers-never-start',
@@ -112,7 +112,7 @@ export const DATABASE_FAULTS: readonly Fault[] = [
     find: 'this.#countLost(job.lostBy, -1)',
     replacement: 'this.#countLost(job.lostBy, 0)',
     invariant: 'derived-state',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'uncommitted-entry-makes-a-replica-rejoin',
