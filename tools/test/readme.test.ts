@@ -7,12 +7,6 @@ const ROWS = [
   ['streamed objects', 'one producer, one consumer', 'NATS, with plain bytes', 'stream of objects, 1 → 1 ÷ NATS'],
   ['function calls', '256 bytes between two processes', 'NATS, through its server', 'calls, 64 in flight ÷ NATS'],
   ['function calls', 'the same', '`@grpc/grpc-js`', 'calls, 64 in flight ÷ gRPC'],
-  [
-    'group commands',
-    'in memory, called at the leader; 0.9.0 on a slower machine',
-    'the Rust original',
-    'group writes, 64 in flight ÷ the original',
-  ],
   ['Map writes', 'synced to disk, called at all replicas', 'etcd', '`set` on disk ÷ etcd'],
   ['Map writes', 'the same', 'Redis, with `WAIT 1`', '`set` on disk ÷ Redis + 2'],
   ['Map transactions', 'in memory; a read, a write and a job', 'Redis, with `WAIT 1`', 'transactions in memory ÷ Redis + 2'],
