@@ -9,7 +9,18 @@ import type { PeerId } from '@mosaik/core'
  *
  * The last entry is the release that this code is, or will be.
  */
-export const LEVEL_OF_RELEASE = { '0.5': 1, '0.6': 2, '0.7': 2, '0.8': 2, '0.9': 2, '0.10': 3, '0.11': 4, '0.12': 5, '0.13': 5 } as const
+export const LEVEL_OF_RELEASE = {
+  '0.5': 1,
+  '0.6': 2,
+  '0.7': 2,
+  '0.8': 2,
+  '0.9': 2,
+  '0.10': 3,
+  '0.11': 4,
+  '0.12': 5,
+  '0.13': 5,
+  '0.14': 5,
+} as const
 /** The values of `compatibleWith`. */
 export const RELEASES = Object.keys(LEVEL_OF_RELEASE) as readonly (keyof typeof LEVEL_OF_RELEASE)[]
 /** The oldest release that works in one network with this one. */

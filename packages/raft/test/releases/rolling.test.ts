@@ -8,9 +8,9 @@ import { Writers } from './writers.ts'
 const LONGEST = { closed: 250, killed: 1_000 }
 
 it.each([
-  ['a raw group of 0.12.0 at level 1', 'memory', 'closed', journal, heldBack],
-  ['a Vec of 0.12.0', 'memory', 'killed', KINDS.Vec, previous],
-  ['a Map of 0.12.0 at level 1', 'disk', 'closed', KINDS.Map, heldBack],
+  ['a raw group of 0.13.0 at level 1', 'memory', 'closed', journal, heldBack],
+  ['a Vec of 0.13.0', 'memory', 'killed', KINDS.Vec, previous],
+  ['a Map of 0.13.0 at level 1', 'disk', 'closed', KINDS.Map, heldBack],
 ] as const)('%s is upgraded, rolled back and upgraded under writes: %s, %s', { tags: ['slow'] }, (what, storage, how, join, old) =>
   play(what, storage, join, async (group) => {
     await group.begin(old)
