@@ -1,9 +1,10 @@
 import { fstatSync } from 'node:fs'
 import { Argument, InvalidArgumentError, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
+import { encodingFlag } from '@mosaik/cli/internal'
 import { check } from '@mosaik/core/internal'
 import { type Duration, MosaikError, type Network, type PeerId } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
-import { inputText } from '../data/files/input.ts'
+import { type InputFlags, inputText } from '../data/files/input.ts'
 import { findFunction, type FoundFunction, type WantedFunction } from '../data/functions.ts'
 import { jsonText, toJson, valueOf } from '../data/values.ts'
 import type { NodeState } from '../monitor/index.ts'
@@ -12,7 +13,7 @@ import { sanitize } from '../terminal/text.ts'
 import { type CallFailure, FailedCall, failureOf, failureOfAll, notSent } from './call-outcome.ts'
 import { nameIn, nodeCalled } from './tables.ts'
 
-interface CallFlags extends WantedFunction {
+interface CallFlags extends WantedFunction, InputFlags {
   readonly input: string | undefined
   readonly key?: string
   readonly node?: string
@@ -44,6 +45,7 @@ export const call: ProgramCommand<CallFlags> = {
     new Option('--wait', 'wait until the deadline if no node serves this function yet').conflicts(['node', 'all']),
     new Option('--function-version <number>', "version of the function's definition, or none, if there are several").argParser(versionFlag),
     new Option('--streaming', 'call the streaming function, if a plain one has the same name'),
+    encodingFlag('the standard input'),
   ],
   exitCodeOf: (error) => (error instanceof FailedCall ? error.exitCode : undefined),
   async main(run) {
@@ -155,7 +157,7 @@ async function inputOf({ options, output, signal, logger }: Run<CallFlags>): Pro
   if (options.input === '-' && process.stdin.isTTY) createScreen(output, options).note('type the input; Ctrl+D ends it')
   try {
     if (options.input !== '-') return valueOf(options.input)
-    const text = await inputText({ signal, logger })
+    const text = await inputText({ signal, logger, options })
     if (text === '') throw new Error('the standard input is empty; leave out the - to call without an input')
     return valueOf(text.replace(/\r?\n$/, ''))
   } catch (cause) {

@@ -1,4 +1,5 @@
 import { Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
+import { encodingFlag } from '@mosaik/cli/internal'
 import type { CollectionEntry, EntryKind } from '@mosaik/collections/internal'
 import { type CellWriter, type Collection, type MapWriter, MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
@@ -89,6 +90,7 @@ function collectionCommand(kind: EntryKind): ProgramCommand<Flags> {
       ).choices(kind === 'map' ? [...FORMATS, 'redis'] : FORMATS),
       ...(kind === 'map' ? [new Option('--prefix <text>', 'import only the keys that begin with this text, and remove it from them')] : []),
       new Option('--key <column>', 'column or field that holds the keys of an import').default('key'),
+      encodingFlag('the file to import'),
       new Option('--text', 'import all CSV cells as text, even numbers'),
       new Option('--skip <number>', 'number of entries to skip, to resume an interrupted import').argParser(wholeNumber(0)).default(0),
       new Option('--replace', 'make an import also remove the entries that are not in the file'),

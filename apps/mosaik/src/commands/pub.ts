@@ -1,8 +1,9 @@
 import { Argument, Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
+import { encodingFlag } from '@mosaik/cli/internal'
 import { type Clock, MosaikError, type PeerId, sleep } from '@mosaik/core'
 import type { Producer, StreamId } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
-import { inputValues } from '../data/files/input.ts'
+import { type InputFlags, inputValues } from '../data/files/input.ts'
 import { streamOf } from '../data/streams.ts'
 import { valueOf } from '../data/values.ts'
 import type { Overview } from '../monitor/index.ts'
@@ -11,7 +12,7 @@ import { createScreen } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
 import { formatCount, plural } from '../terminal/units.ts'
 
-interface PubFlags {
+interface PubFlags extends InputFlags {
   readonly name: string
   readonly items: readonly string[]
   readonly count: number
@@ -33,6 +34,7 @@ export const pub: ProgramCommand<PubFlags> = {
     new Option('--rate <number>', 'maximum items per second').argParser(wholeNumber(1)),
     new Option('--wait', 'wait if no node has this stream yet'),
     new Option('--stream-version <number>', "version of the stream's definition, if there are several").argParser(wholeNumber(0)),
+    encodingFlag('the standard input'),
   ],
   async main(run) {
     const { options, signal, output } = run

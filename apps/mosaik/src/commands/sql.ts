@@ -1,5 +1,6 @@
 import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { readText } from '@mosaik/cli/files'
+import { encodingFlag } from '@mosaik/cli/internal'
 import { abortable } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
 import type { SqlClient, SqlError, SqlResultSet } from '@mosaik/sqlite'
@@ -8,7 +9,7 @@ import { connectToNetwork } from '../connect.ts'
 import { withTicketAdvice } from '../data/collections/tickets.ts'
 import { safeJson } from '../data/files/cells.ts'
 import { type Format, FORMATS, writeLines } from '../data/files/export.ts'
-import { readFailure, rulesOf } from '../data/files/input.ts'
+import { type InputFlags, readFailure, rulesOf } from '../data/files/input.ts'
 import { openRunningSql } from '../data/sql/open.ts'
 import { csvRows, jsonRows, tableRows } from '../data/sql/rows.ts'
 import { parseScript, scriptError, type ScriptStatement } from '../data/sql/script.ts'
@@ -21,7 +22,7 @@ const LACKS_PARENT = /^\w+: (?:no such table: main\.|FOREIGN KEY constraint fail
 const CHILD_FIRST =
   '. If the script fills a table before its parent, make PRAGMA foreign_keys = OFF; its first line, and run PRAGMA foreign_key_check afterwards'
 
-interface SqlFlags {
+interface SqlFlags extends InputFlags {
   readonly statement?: string
   readonly groupSecret?: string
   readonly write?: boolean
@@ -37,6 +38,7 @@ export const sql: ProgramCommand<SqlFlags> = {
     new Option('--group-secret <text>', 'the text that its members pass to groupKey()'),
     new Option('--write', 'allow statements that change the database'),
     new Option('--format <format>', 'print the rows in this format, instead of a table').choices(FORMATS),
+    encodingFlag('the standard input'),
   ],
   async main(run) {
     const { options, output, signal } = run

@@ -1,7 +1,8 @@
 import { Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
+import { encodingFlag } from '@mosaik/cli/internal'
 import { MosaikError, type TopicWriter } from '@mosaik/node'
 import { allDetailsOf, nodeName } from '../data/collections/details.ts'
-import { inputValues } from '../data/files/input.ts'
+import { type InputFlags, inputValues } from '../data/files/input.ts'
 import { displayText, toJson, valueOf } from '../data/values.ts'
 import { invalidOption } from '../errors.ts'
 import { outputDrained } from '../terminal/screen.ts'
@@ -10,7 +11,7 @@ import { quoted, sanitize } from '../terminal/text.ts'
 import { formatCount, formatDate, plural } from '../terminal/units.ts'
 import { actionCommand, type ActionFlags, type ActionRun } from './actions.ts'
 
-interface Flags {
+interface Flags extends InputFlags {
   readonly id?: string
   readonly from?: string
   readonly limit?: number
@@ -28,9 +29,10 @@ export const topic: ProgramCommand<ActionFlags & Flags> = actionCommand<Topic, F
     new Option('--from <position>', 'where to begin reading: a position, start, end, or -10 for the last ten entries; default: start'),
     new Option('--limit <number>', 'maximum number of entries to read').argParser(wholeNumber(1)),
     new Option('--follow', 'keep reading, and wait for new entries'),
+    encodingFlag('the standard input'),
   ],
   actions: {
-    append: { usage: '[VALUE…]', flags: ['id'], copy: false, run: append },
+    append: { usage: '[VALUE…]', flags: ['id', 'encoding'], copy: false, run: append },
     read: { usage: '', flags: ['from', 'limit', 'follow'], isLive: ({ follow }) => follow === true, run: read },
     cursors: { usage: '', run: listCursors },
     seek: { usage: 'CURSOR POSITION', run: seek },

@@ -1,5 +1,6 @@
 import { finished } from 'node:stream/promises'
 import { Option, type Output, type ProgramCommand, wholeNumber } from '@mosaik/cli'
+import { encodingFlag } from '@mosaik/cli/internal'
 import { MosaikError } from '@mosaik/core'
 import { checkMarketName } from '../market/check-instruction.ts'
 import type { TraderInstruction } from '../market/types.ts'
@@ -18,6 +19,7 @@ interface TraderFlags extends TicketFlags {
   readonly rate?: number
   readonly holdAfter?: number
   readonly orders?: string
+  readonly encoding?: string
   readonly bad: 'skip' | 'fail'
 }
 
@@ -34,15 +36,16 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
       .argParser(wholeNumber(0))
       .conflicts('orders'),
     new Option('--orders <file>', 'send the orders in this CSV or JSON file instead of generated ones'),
+    encodingFlag('that file'),
     new Option('--bad <what>', 'what to do with a line that is not an order').choices(['skip', 'fail']).default('fail'),
     ...ticketFlags(),
   ],
   defaults: { tags: ['trader'] },
   main: async (run) => {
     const { signal, output, logger, options } = run
-    const { rate, orders, bad } = options
+    const { rate, orders, bad, encoding } = options
     if (orders === undefined) checkGenerated(options)
-    else if (bad === 'fail') await checkFile(orders, signal)
+    else if (bad === 'fail') await checkFile(orders, { signal, encoding })
     await runAdmitted(run, async (node) => {
       const source = sourceOf(options, output)
       const onEnd = ({ takenBefore }: { readonly takenBefore: number }): void => {
@@ -78,16 +81,16 @@ function checkGenerated({ name, pairs }: TraderFlags): void {
 }
 
 function sourceOf(
-  { orders, bad, name, seed, pairs, count, holdAfter = count }: TraderFlags,
+  { orders, encoding, bad, name, seed, pairs, count, holdAfter = count }: TraderFlags,
   output: Output,
 ): AsyncSource<TraderInstruction> {
   if (orders === undefined) return (signal) => heldAfter(generated(name, seed, pairs, count), holdAfter, () => endOfInput(signal))
-  if (bad === 'fail') return (signal) => fromFile(orders, { signal })
+  if (bad === 'fail') return (signal) => fromFile(orders, { signal, encoding })
   const onSkip = ({ message, line }: BadLineError): void => {
     output.say(`skipped  ${message}`)
     output.event('skipped', { line, message })
   }
-  return (signal) => fromFile(orders, { onBad: 'skip', onSkip, signal })
+  return (signal) => fromFile(orders, { onBad: 'skip', onSkip, signal, encoding })
 }
 
 async function endOfInput(signal: AbortSignal): Promise<void> {

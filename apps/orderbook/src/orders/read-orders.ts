@@ -9,7 +9,7 @@ const MAX_QUOTED = 100
  * Options for reading. With `onBad: 'fail'`, the default, the first invalid line throws. With `'skip'`, invalid lines
  * are passed to `onSkip` and left out.
  */
-export type ReadOptions = { readonly signal?: AbortSignal } & (
+export type ReadOptions = { readonly signal?: AbortSignal; readonly encoding?: string | undefined } & (
   | { readonly onBad?: 'fail' }
   | { readonly onBad: 'skip'; readonly onSkip: (bad: BadLineError) => void }
 )
@@ -41,12 +41,13 @@ export interface ReadOrder {
  * name or first line indicates that, and otherwise as CSV. Each trader's instructions are renumbered to close gaps in
  * their sequence numbers; see `Numbering`.
  *
- * Throws `BadLineError`, file system errors and `AbortError`. With `onBad: 'skip'`, a bad line is skipped instead. It
- * still throws if it makes the rest of the file unreadable, as a missing header does.
+ * Throws `BadLineError`, `ERR_INVALID_RECORD` if the file does not fit `encoding` (default UTF-8), file system errors and
+ * `AbortError`. With `onBad: 'skip'`, a bad line is skipped instead. It still throws if it makes the rest of the file unreadable, as a missing header does.
  */
 export async function* readOrders(file: string, options: ReadOptions = {}): AsyncGenerator<ReadOrder, void, undefined> {
   const numbering = new Numbering()
-  for await (const found of readRecords(file, options.signal === undefined ? TABLE : { ...TABLE, signal: options.signal })) {
+  const { signal, encoding = 'utf-8' } = options
+  for await (const found of readRecords(file, { ...TABLE, encoding, ...(signal !== undefined && { signal }) })) {
     const instruction = numbered(file, found, numbering)
     if (!(instruction instanceof BadLineError)) yield { line: found.line, instruction }
     else if (options.onBad === 'skip' && found.isFatal !== true) options.onSkip(instruction)

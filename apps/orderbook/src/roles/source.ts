@@ -35,9 +35,9 @@ export async function* fromFile(file: string, options: ReadOptions): AsyncGenera
  * Validates a whole file before any of it is sent, so that a mistake near its end does not leave it partly sent. Throws
  * the same errors as `readOrders`. A pipe is not validated, because it can be read only once.
  */
-export async function checkFile(file: string, signal: AbortSignal): Promise<void> {
+export async function checkFile(file: string, options: ReadOptions): Promise<void> {
   const found = await stat(file)
   if (found.isDirectory()) throw new Error(`${file} is a directory; give a file of orders`)
   if (!found.isFile()) return
-  for await (const _ of readOrders(file, { signal }));
+  for await (const _ of readOrders(file, options));
 }

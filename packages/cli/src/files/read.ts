@@ -1,5 +1,5 @@
 import { jsonLines, jsonValues } from './json.ts'
-import { invalidRecord, MAX_LINE } from './record.ts'
+import { MAX_LINE, notText } from './record.ts'
 import type { FileRecord, RecordRules } from './record.ts'
 import { tableRecords } from './table.ts'
 import { TextStream } from './text.ts'
@@ -24,19 +24,15 @@ const JSON_NAME = /\.json$/i
  *
  * The file is read as JSON if its name or its first line indicates JSON. Otherwise it is read as a table.
  *
- * Throws `ERR_TOO_LARGE` if the file exceeds `maxBytes`. Also throws file system errors and `AbortError`.
+ * Throws `ERR_INVALID_RECORD` if the bytes do not fit the encoding. A regular file then yields no record, and a pipe only those that
+ * have arrived earlier. Throws `ERR_TOO_LARGE` if the file exceeds `maxBytes`. Also throws file system errors and `AbortError`.
  */
 export async function* readRecords(file: string, rules: RecordRules = {}): AsyncGenerator<FileRecord, void, undefined> {
   const { maxLine = MAX_LINE, keepArrays = false, onFormat } = rules
   await using stream = new TextStream(file, rules)
   const [first = ''] = await peekLines(stream, 1)
   if (BINARY.test(first)) {
-    yield {
-      line: 1,
-      text: '',
-      value: invalidRecord('the file is not text; if it is a workbook, save it as CSV, and if it is compressed, unpack it'),
-      isFatal: true,
-    }
+    yield { line: 1, text: '', value: notText('the file is not text', rules.encoding), isFatal: true }
   } else if (!ARRAY.test(first) && !OBJECT.test(first) && !JSON_NAME.test(file) && !JSON_LINES_NAME.test(file)) {
     onFormat?.('table')
     yield* tableRecords(stream, rules)
