@@ -9,7 +9,7 @@ import { encodeEntryData } from '../src/wire/entry-codec.ts'
 import { decodeMessage, encodeMessage } from '../src/wire/message-codec.ts'
 import { CommandSealer, gatherRuns } from '../src/wire/run-codec.ts'
 import { bare } from './arbitraries.ts'
-import { released } from './releases/mixed.ts'
+import { previous } from './releases/mixed.ts'
 
 // The first release knows no runs, so its codec is the oracle for the bytes. A log of single entries is the oracle for a log of runs.
 
@@ -36,7 +36,7 @@ const appendOf = (entries: readonly Span[]): Message => ({
   entries,
 })
 const received = (entries: readonly Entry[]): readonly Span[] =>
-  (decodeMessage(released.messages.encodeMessage(appendOf(entries))) as AppendRequest).entries
+  (decodeMessage(previous.messages.encodeMessage(appendOf(entries))) as AppendRequest).entries
 
 function logOf(spans: readonly Span[]): Log {
   const log = new Log()
@@ -56,7 +56,7 @@ it('an append decodes into runs that stand for the same entries and the same byt
       const spans = received(entries)
       gathered += entries.length - spans.length
       expect(bare(spans.flatMap(entriesOf))).toEqual(bare(entries))
-      expect(encodeMessage(appendOf(spans))).toEqual(released.messages.encodeMessage(appendOf(entries)))
+      expect(encodeMessage(appendOf(spans))).toEqual(previous.messages.encodeMessage(appendOf(entries)))
     }),
   )
   expect(gathered).toBeGreaterThan(500)
@@ -66,13 +66,13 @@ it('a forward keeps the id and the flag of each proposal', () => {
   fc.assert(
     fc.property(logs, fc.nat(40), fc.nat(40), (entries, again, jump) => {
       const proposals = entries.map(({ data }, i) => ({ id: i < jump ? i : i + 1, data, ...(i === again && { again: true }) }))
-      const bytes = released.messages.encodeMessage({ ...envelope, type: 'forward', proposals } as Message)
+      const bytes = previous.messages.encodeMessage({ ...envelope, type: 'forward', proposals } as Message)
       expect(encodeMessage(decodeMessage(bytes))).toEqual(bytes)
     }),
   )
 })
 
-it('a damaged frame is refused exactly if the first release refuses it', { tags: ['slow'] }, () => {
+it('a damaged frame is refused exactly if the previous release refuses it', { tags: ['slow'] }, () => {
   const read = (decode: typeof decodeMessage, bytes: Uint8Array): unknown => {
     try {
       return bare((decode(bytes) as AppendRequest).entries.flatMap(entriesOf))
@@ -84,7 +84,7 @@ it('a damaged frame is refused exactly if the first release refuses it', { tags:
     fc.property(logs, fc.nat(), fc.constantFrom(0, 1, 2, 4), (entries, at, value) => {
       const bytes = Uint8Array.from(encodeMessage(appendOf(entries)))
       bytes[bytes.length - 1 - (at % Math.min(90, bytes.length - 80))] = value
-      expect(read(decodeMessage, bytes)).toEqual(read(released.messages.decodeMessage, bytes))
+      expect(read(decodeMessage, bytes)).toEqual(read(previous.messages.decodeMessage, bytes))
     }),
     { numRuns: 300 },
   )
@@ -103,10 +103,10 @@ it('the calls of a member become runs that stand for the same proposals', () => 
         type: 'forward',
         proposals: list.map((data) => ({ id: (data as CommandsData).number, data })),
       })
-      expect(encodeMessage(forward(gathered))).toEqual(released.messages.encodeMessage(forward(batches)))
+      expect(encodeMessage(forward(gathered))).toEqual(previous.messages.encodeMessage(forward(batches)))
       const append = (list: readonly Span['data'][]): Message =>
         appendOf(list.map((data) => ({ index: 1, term: 2 ** 33 + 1, data }) as Span))
-      expect(encodeMessage(append(gathered))).toEqual(released.messages.encodeMessage(append(batches)))
+      expect(encodeMessage(append(gathered))).toEqual(previous.messages.encodeMessage(append(batches)))
     }),
   )
 })

@@ -4,7 +4,7 @@ import { sleep, uniqueId } from '@mosaik/core'
 import { createInspector } from '@mosaik/inspect'
 import { defineMap, defineTopic, defineVec, defineWorkQueue } from '@mosaik/node'
 import { expect, it } from 'vitest'
-import { release } from '../../../../packages/raft/test/releases/released.ts'
+import { loadPrevious } from '../../../../packages/raft/test/releases/released.ts'
 import { decodeBackup, encodeBackup } from '../../src/data/backup/file.ts'
 import { withMonitor } from '../../src/connect.ts'
 import { untilLoaded, useDatabase } from '../../src/data/collections/open.ts'
@@ -118,9 +118,9 @@ it('a command finds any collection, and reads one key without downloading the ot
     expect(await mosaik('map orders get 9999 --database other')).toEqual(['other'])
   }))
 
-it('a service of release 0.6.0 moves into a database by the steps of the manual', () =>
+it.each(['the previous release', 'release 0.6.0'])('a service of %s moves into a database by the steps of the manual', (release) =>
   inWorld(async ({ world, save, restore }) => {
-    const old = release('0.6.0')
+    const old = loadPrevious()
     const three = (start) => Array.fromAsync({ length: 3 }, start)
     const before = await three(async () => {
       const endpoint = await world.endpoint('shop')
@@ -134,7 +134,10 @@ it('a service of release 0.6.0 moves into a database by the steps of the manual'
     })
     for (const [n, { jobs, events, orders }] of before.entries())
       await Promise.all([jobs.add(n), events.append(n), orders.insert(n, { n })])
-    const file = await buffer(encodeBackup(await save()))
+    const file =
+      release === 'release 0.6.0'
+        ? readFileSync(new URL('release-0.6.0.backup', import.meta.url))
+        : await buffer(encodeBackup(await save()))
     for (const { endpoint } of before) world.crash(endpoint)
 
     const mailed = []
@@ -146,7 +149,8 @@ it('a service of release 0.6.0 moves into a database by the steps of the manual'
       while (jobs.counts.completed < 3) await jobs.when.updated()
       expect([[...events.snapshot()], [...orders.keys()], mailed.toSorted((a, b) => a - b)]).toEqual(Array(3).fill([0, 1, 2]))
     }
-  }))
+  }),
+)
 
 it('a filter must say whether it means a database or the collection of the same name', () =>
   inWorld(async ({ node, save }) => {

@@ -8,7 +8,7 @@ import { keptFile, ledger, NAMES, startProgram } from './program.ts'
 
 const PARTS = ['snapshot', 'tail']
 
-it.each(['0.7.0', '0.8.0', '0.10.0', '0.11.0', '0.12.0'])(
+it.each(['0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0'])(
   'an unchanged program of %s keeps its group ids, and opens its stores whole',
   { tags: ['slow'] },
   async (version) => {
@@ -38,12 +38,15 @@ it.each(['0.7.0', '0.8.0', '0.10.0', '0.11.0', '0.12.0'])(
   },
 )
 
-it.each(['0.8.0', '0.10.0', '0.11.0', '0.12.0'])('a group starts from a backup of %s, with its rules', async (version) => {
-  await using world = simWorld({ seed: 1 })
-  await world.run(async () => {
-    const { groups } = await world.node('restored', { replicas: 1 })
-    const group = groups.join({ key: groupKey('restored'), machine: ledger(), restore: readFileSync(keptFile(`${version}.backup`)) })
-    await group.execute('later')
-    expect((await group.query(null)).result).toEqual(['first 0', 'snapshot 2', 'tail 2', 'later 2'])
-  })
-})
+it.each(['0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0'])(
+  'a group starts from a backup of %s, with its rules',
+  async (version) => {
+    await using world = simWorld({ seed: 1 })
+    await world.run(async () => {
+      const { groups } = await world.node('restored', { replicas: 1 })
+      const group = groups.join({ key: groupKey('restored'), machine: ledger(), restore: readFileSync(keptFile(`${version}.backup`)) })
+      await group.execute('later')
+      expect((await group.query(null)).result).toEqual(['first 0', 'snapshot 2', 'tail 2', 'later 2'])
+    })
+  },
+)

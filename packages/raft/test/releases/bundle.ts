@@ -4,7 +4,7 @@
  *     node packages/raft/test/releases/bundle.ts COMMIT
  */
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { brotliCompressSync, constants } from 'node:zlib'
@@ -17,8 +17,8 @@ export { createGroups, fileLog, groupKey, memoryLog } from '@mosaik/raft'
 export * from '@mosaik/collections'
 export * as entries from '@mosaik/raft/wire/entry-codec.ts'
 export * as messages from '@mosaik/raft/wire/message-codec.ts'
+export { bullmqBackend } from '@mosaik/adapters/bullmq.ts'
 `
-const BULLMQ = "export { bullmqBackend } from '@mosaik/adapters/bullmq.ts'"
 const commit = process.argv[2]
 if (commit === undefined) throw new Error('name the commit of the release')
 const git = (...args: string[]): unknown => execFileSync('git', args, { cwd: import.meta.dirname, stdio: 'inherit' })
@@ -38,7 +38,7 @@ async function bundle(tree: string): Promise<string> {
           if (name === undefined) return id === 'entry' ? id : undefined
           return join(tree, 'packages', name, 'src', rest.endsWith('.ts') ? rest : `${rest}/index.ts`)
         },
-        load: (id) => (id === 'entry' ? ENTRY + (existsSync(join(tree, 'packages/adapters/src/bullmq.ts')) ? BULLMQ : '') : undefined),
+        load: (id) => (id === 'entry' ? ENTRY : undefined),
       },
     ],
   })

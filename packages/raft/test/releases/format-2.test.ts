@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { simDisk } from '@mosaik/core/testing'
 import { describe, expect, it } from 'vitest'
@@ -5,25 +6,24 @@ import { show } from '../storage/format-1/show.ts'
 import { nextPlace, putFiles, STORES } from './format-2/stores.ts'
 import type { StoredGroup } from './format-2/stores.ts'
 import { KINDS } from './kinds.ts'
-import { current, unstamped } from './mixed.ts'
-import type { Release } from './released.ts'
+import { current } from './mixed.ts'
 import { play } from './upgrade.ts'
 
-const stores = JSON.parse(readFileSync(STORES, 'utf8')) as Record<string, StoredGroup>
+const stores = JSON.parse(readFileSync(STORES, 'utf8')) as Record<string, StoredGroup & { digests: string[] }>
 
-describe.each(Object.entries(stores))('stores of 0.2.0 with %s', (name, { kind, members, lines }) => {
+describe.each(Object.entries(stores))('stores of 0.2.0 with %s', (name, { kind, members, lines, digests }) => {
   it('this version reads what that release reads', async () => {
-    const read = async ({ fileLog }: Release, files: StoredGroup['members'][number]) => {
+    const read = async (files: StoredGroup['members'][number]) => {
       const disk = simDisk({ seed: name })
       putFiles(disk, files)
-      await using store = fileLog('/log', { disk: disk.mount() })
+      await using store = current.fileLog('/log', { disk: disk.mount() })
       await store.open()
       const ended = await Promise.all(((await store.ended?.()) ?? []).map((log) => log.entries(log.first, log.last.index)))
       return { ...(await show(store)), ended: ended.flat().map(({ index, bytes }) => `${index} ${Buffer.from(bytes).toString('hex')}`) }
     }
     for (const [i, files] of members.entries()) {
-      const found = await read(current, files)
-      expect(found).toEqual(await read(unstamped, files))
+      const found = await read(files)
+      expect(hash('sha256', JSON.stringify(found))).toBe(digests[i])
       expect(found.snapshot?.chunks.length).toBeGreaterThan(0)
       if (i === 0) expect(found.last[0]).toBeGreaterThan(found.snapshot?.at[0] as number)
       else expect(found.ended.length).toBeGreaterThan(40)

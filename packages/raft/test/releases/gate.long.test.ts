@@ -2,24 +2,22 @@ import type { MosaikError } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
 import type { JoinOptions } from '../../src/index.ts'
 import { KINDS, type Lines } from './kinds.ts'
-import { current, heldBack, type Join, levelOne, type Place, ungathered, upgrading } from './mixed.ts'
-import { MANY, play, running, type Upgrade } from './upgrade.ts'
+import { startOn } from './early/stores.ts'
+import { levelOne } from './level-one.ts'
+import { current, heldBack, type Join, type Place } from './mixed.ts'
+import { play, running, type Upgrade } from './upgrade.ts'
 
 const isNew = (line: unknown): boolean => String(line).startsWith('new')
 
-/** A Vec in which each line that begins with "new" needs `level`. */
-const withNewLines =
-  (level: number): Join<Lines> =>
-  (program, groups, storage, reads) => {
-    const gated = (options: JoinOptions & { machine: object }): unknown => {
-      const needsUpgrade = ({ args }) => args.some(isNew)
-      Object.assign(options.machine, { needsUpgrade, levelOf: (command) => (needsUpgrade(command) ? level : 0) })
-      return groups.join(options)
-    }
-    const wrapped = new Proxy(groups, { get: (target, name) => (name === 'join' ? gated : (Reflect.get(target, name) as unknown)) })
-    return KINDS.Vec(program, wrapped, storage, reads)
+/** A Vec in which each line that begins with "new" needs level 2. */
+const join: Join<Lines> = (program, groups, storage, reads) => {
+  const gated = (options: JoinOptions & { machine: object }): unknown => {
+    Object.assign(options.machine, { levelOf: ({ args }) => (args.some(isNew) ? 2 : 0) })
+    return groups.join(options)
   }
-const join = withNewLines(2)
+  const wrapped = new Proxy(groups, { get: (target, name) => (name === 'join' ? gated : (Reflect.get(target, name) as unknown)) })
+  return KINDS.Vec(program, wrapped, storage, reads)
+}
 
 const outcomeOf = (place: Place<Lines>, line: string): Promise<string> =>
   running(place)
@@ -50,23 +48,6 @@ it.each([0, 8, 16, 24, 40, 80])('a member that starts %i ms before the first new
   }),
 )
 
-it.each(['log', 'snapshot'] as const)('stores of format 4 that 0.5.0 has left open whole, with the upgrade in the %s', (source) =>
-  play(`format 4 ${source}`, 'disk', withNewLines(1), async (group) => {
-    const places = [await group.add(upgrading), await group.add(upgrading), await group.add(upgrading)] as const
-    await group.settled()
-    await group.write(places[0], 'new', 1)
-    if (source === 'snapshot') await group.write(places[0], 'plain', 2 * MANY)
-    if (source === 'snapshot') await group.pastSnapshot(MANY)
-    const before = (await group.settled()).lines()
-    for (const place of places) await group.stop(place, 'killed')
-    for (const place of places) await group.start(place, current)
-    await group.merged()
-    for (const run of group.runs) expect(run.lines().slice(0, before.length)).toEqual(before)
-    await group.replace(places[0], ungathered, 'killed')
-    expect(await failureOf(group, places[0])).toBe('ERR_STORAGE')
-  }),
-)
-
 it('an older voter that is cut off delays new writes', () =>
   play('cut off', 'disk', join, async (group) => {
     const a = await group.add(current)
@@ -88,15 +69,14 @@ it.each([1, 2, 3])('current members that start together never see a refusal, see
   }),
 )
 
-it('an absent voter does not delay the first new write, and a store of 0.5.1 takes it', () =>
+it('an absent voter does not delay the first new write, and a store of 0.5.0 takes it', () =>
   play('absent', 'disk', join, async (group) => {
-    const places = await group.begin(levelOne)
-    for (const program of [heldBack, current]) await group.roll(places, program, 'closed')
+    const { places } = await startOn(group, '0.5.0 upgraded in the snapshot')
     const leader = await group.settled()
     const [absent, writer] = places.filter(({ run }) => run !== leader) as [Place<Lines>, Place<Lines>]
     await group.stop(absent, 'killed')
     const began = group.world.now
-    await group.write(writer, 'new', 1)
+    await group.write(writer, 'newer', 1)
     expect(group.world.now - began).toBeLessThan(100)
     await group.start(absent, current)
     await group.merged()

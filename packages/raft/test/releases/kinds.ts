@@ -1,6 +1,5 @@
 import type { Collections, Database, OpenOptions } from '@mosaik/collections'
-import type { Groups, JoinOptions } from '../../src/index.ts'
-import { released, RETAINED, unstamped } from './mixed.ts'
+import { RETAINED } from './mixed.ts'
 import type { Join, Part } from './mixed.ts'
 import type { Release } from './released.ts'
 
@@ -22,21 +21,12 @@ const CALL = { timeout: '20s' } as const
 
 const retention = { entries: RETAINED }
 
-/** The collections up to 0.2.0 have no option `retention`, but their groups have. Their stores keep 64 MiB of log all the same. */
-function withRetention(groups: Groups): Groups {
-  const join = (options: JoinOptions): unknown => groups.join({ ...options, retention })
-  return { endpoint: groups.endpoint, join } as Groups
-}
-
 function kind(
   open: (program: Release, collections: Collections, options: OpenOptions) => Omit<Lines, 'pop'> & Partial<Lines>,
 ): Join<Lines> {
   return (program, groups, storage, reads) => {
     const options = { storage, preference: reads ? 'observer' : 'normal' } as const
-    const part =
-      program !== unstamped && program !== released
-        ? open(program, program.createCollections(groups), { ...options, retention: { ...retention, resubmitBytes: 0 } })
-        : open(program, program.createCollections(withRetention(groups)), options)
+    const part = open(program, program.createCollections(groups), { ...options, retention: { ...retention, resubmitBytes: 0 } })
     const pop = async (): Promise<string | undefined> => {
       const [first] = part.lines()
       if (first !== undefined) await part.remove(first)

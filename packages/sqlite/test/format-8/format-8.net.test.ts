@@ -13,6 +13,7 @@ const RELEASES = [
   { version: '0.10.0', format: 8, levels: [3, 3, 3] },
   { version: '0.11.0', format: 9, levels: [4, 4, 3] },
   { version: '0.12.0', format: 10, levels: [5, 5, 3] },
+  { version: '0.13.0', format: 10, levels: [5, 5, 3] },
 ]
 
 function unpack({ version, format }) {

@@ -1,5 +1,5 @@
 /**
- * Writes the stores of format 8, 9 or 10. DIST is the directory `dist` of an installed release 0.10.0, 0.11.0 or 0.12.0.
+ * Writes the stores of format 8, 9 or 10. DIST is the directory `dist` of an installed release from 0.10.0 on.
  *
  *     node make.ts DIST FILE.json
  */
