@@ -51,11 +51,11 @@ export function isBeforePreviousRelease(version: string): boolean {
   return major < previousMajor || (major === previousMajor && minor < previousMinor)
 }
 
-/** The oldest protocol version that a member admits: that of a member with `compatibleWith: '0.5'`. */
+/** The oldest protocol version that a member admits: that of the previous release with `compatibleWith: '0.5'`. */
 export const OLDEST_VERSION = 4
 
 /** Says what to do about the first of the members whose release is too old. Returns undefined if there is none. */
 export function explainRefusal([peerId]: Iterable<PeerId>): string | undefined {
   if (peerId === undefined) return undefined
-  return `the member ${peerId} is refused, because it runs a release of Mosaik before 0.6; upgrade it one release at a time, or stop all members and start them with this release`
+  return `the member ${peerId} is refused, because it runs a release of Mosaik before ${PREVIOUS_RELEASE}; upgrade it one release at a time, or stop all members and start them with this release`
 }

@@ -55,6 +55,7 @@ async function follower() {
     clock,
     prng: seededPrng('forwards'),
     bonds,
+    catalog: { value: new Map() },
     isBootstrapping: () => false,
     isIsolated: () => false,
     memory: () => ({ use: 0 }),
