@@ -1,16 +1,19 @@
 /**
- * A replica of a service, on the release that its argument names. It uses a stream, a function, a database and
- * standalone Locks until SIGTERM, and reports to its parent. Any failed call ends it with an error.
+ * A replica of a service, on the release that its argument names. It uses a stream, a function, a database, SQLite,
+ * and a standalone queue, topic and Locks until SIGTERM, and reports to its parent. Any failed call ends it with an error.
  */
 import { equal } from 'node:assert/strict'
 import { subscribe } from 'node:diagnostics_channel'
 import { rmSync, writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import type * as Mosaik from '../../../packages/node/src/index.ts'
+import type * as Sqlite from '../../../packages/sqlite/src/index.ts'
 
 export interface MemberArguments {
   /** URL of the release's entry point. */
   readonly library: string
+  /** URL of its entry point for SQLite. */
+  readonly sqlite: string
   /** Name of this process, unique in the test. */
   readonly name: string
   readonly options: {
@@ -26,17 +29,25 @@ export interface MemberArguments {
   readonly onlyReads: boolean
 }
 
-export type Feature = 'stream' | 'function' | 'map' | 'queue' | 'topic' | 'lock'
+export type Feature = 'stream' | 'function' | 'map' | 'queue' | 'topic' | 'lock' | 'standalone queue' | 'standalone topic' | 'sql'
 
 /** An id is the name of the process that made it, a colon, and a number that counts from 0 for each feature. */
 export type Report =
   | { readonly type: 'listening'; readonly addresses: readonly string[] }
   | { readonly type: 'acknowledged' | 'received'; readonly feature: Feature; readonly id: string }
-  | { readonly type: 'stored'; readonly map: string[]; readonly topic: string[]; readonly counter: number | undefined }
+  | {
+      readonly type: 'stored'
+      readonly map: string[]
+      readonly topic: string[]
+      readonly standalone: string[]
+      readonly rows: string[]
+      readonly counter: number | undefined
+    }
 
 const PACE_MS = 75
-const { library, name, options, lockFile, onlyReads } = JSON.parse(process.argv[2] as string) as MemberArguments
+const { library, sqlite, name, options, lockFile, onlyReads } = JSON.parse(process.argv[2] as string) as MemberArguments
 const mosaik = (await import(library)) as typeof Mosaik
+const { openSql } = (await import(sqlite)) as typeof Sqlite
 process.on('disconnect', () => process.exit(1))
 
 function report(message: Report): void {
@@ -76,9 +87,15 @@ const topic = database.writer(mosaik.defineTopic<string>('topic'))
 // These options prevent forks on the previous release as `quorum` does, but without its wait of 20 s for the first lock.
 const unforked = { consensus: { minMembers: 3, recoveryTimeout: 'never' } } as const
 const locks = collections.writer(mosaik.defineLocks('locks', unforked))
+const standaloneQueue = collections.writer(mosaik.defineWorkQueue<string>('standalone queue', undefined, unforked))
+const standaloneTopic = collections.writer(mosaik.defineTopic<string>('standalone topic', undefined, unforked))
+const sql = openSql(network, { key: mosaik.groupKey('service'), replicas: 3 })
+standaloneQueue.work(({ data }) => received('standalone queue', data))
+standaloneTopic.consume('cursor', ({ value }) => received('standalone topic', value))
 queue.work(({ data }) => received('queue', data))
 topic.consume('cursor', ({ value }) => received('topic', value))
 await network.ready()
+await sql.execute('CREATE TABLE IF NOT EXISTS ids (id)')
 
 async function countUnderLock(): Promise<void> {
   await using _lock = await locks.acquire('lock')
@@ -89,10 +106,10 @@ async function countUnderLock(): Promise<void> {
 
 if (onlyReads) {
   // A write returns after this replica has applied all earlier ones.
-  await Promise.all([map.insert(name, 0), topic.append(name)])
-  const entries: string[] = []
-  for await (const { value } of topic.read({ from: 0, to: topic.end })) entries.push(value)
-  report({ type: 'stored', map: [...map.keys()], topic: entries, counter: map.get('counter') })
+  await Promise.all([map.insert(name, 0), topic.append(name), standaloneTopic.append(name)])
+  const rows = (await sql.execute('SELECT id FROM ids')).rows.map((row) => row[0] as string)
+  const topics = { topic: [...topic.snapshot()], standalone: [...standaloneTopic.snapshot()] }
+  report({ type: 'stored', map: [...map.keys()], ...topics, rows, counter: map.get('counter') })
 } else {
   const Items = mosaik.defineStream<string>('stream', undefined, { producer: { lagging: 'wait' } })
   const Echo = mosaik.defineFunction<string, string>('function')
@@ -108,6 +125,9 @@ if (onlyReads) {
     repeat('map', (id) => map.insert(id, 0, { ttl: '1h' })),
     repeat('queue', (id) => queue.add(id)),
     repeat('topic', (id) => topic.append(id)),
+    repeat('standalone queue', (id) => standaloneQueue.add(id)),
+    repeat('standalone topic', (id) => standaloneTopic.append(id)),
+    repeat('sql', (id) => sql.execute({ sql: 'INSERT INTO ids VALUES (?)', args: [id] })),
     repeat('lock', countUnderLock),
   )
   for await (const id of streams.consume(Items)) received('stream', id)

@@ -14,7 +14,8 @@ import { root } from '../workspace.ts'
 import type { Feature, MemberArguments, Report } from './member.ts'
 import { unpackPrevious } from './previous.ts'
 
-const FEATURES: readonly Feature[] = ['stream', 'function', 'map', 'queue', 'topic', 'lock']
+const DELIVERED: readonly Feature[] = ['queue', 'topic', 'standalone queue', 'standalone topic']
+const FEATURES: readonly Feature[] = [...DELIVERED, 'stream', 'function', 'map', 'lock', 'sql']
 const PLACES = [0, 1, 2]
 
 interface Member {
@@ -41,6 +42,7 @@ class Service implements AsyncDisposable {
     const name = `${release} ${this.all.length}`
     const argument: MemberArguments = {
       library: pathToFileURL(this.#libraries[release]).href,
+      sqlite: pathToFileURL(release === 'previous' ? this.#libraries.previous : join(root, 'packages/sqlite/src/index.ts')).href,
       name,
       options: {
         listen: [place === 1 ? LOOPBACK.quic : LOOPBACK.tls],
@@ -121,7 +123,7 @@ function lost({ all }: Service, feature: Feature, found = ids(all, 'received', f
 
 vi.setConfig({ testTimeout: 90_000 * TIME_FACTOR })
 
-it('a service with a database is upgraded with zones, rolled back and upgraded again under load, over TLS and QUIC', async () => {
+it('a service with a database, standalone collections and SQLite is upgraded with zones, rolled back and upgraded again under load, over TLS and QUIC', async () => {
   await using service = new Service()
   const { all, running } = service
   for (const place of PLACES) await service.start(place, 'previous')
@@ -145,7 +147,7 @@ it('a service with a database is upgraded with zones, rolled back and upgraded a
   }
   await client.close()
 
-  const undelivered = (): string[] => [...lost(service, 'queue'), ...lost(service, 'topic')]
+  const undelivered = (): string[] => DELIVERED.flatMap((feature) => lost(service, feature))
   const pending = new Set(undelivered())
   await service.until(() => undelivered().filter((id) => pending.has(id)))
 
@@ -155,9 +157,10 @@ it('a service with a database is upgraded with zones, rolled back and upgraded a
   const stored = () => all.flatMap(({ reports }) => reports).filter((report) => report.type === 'stored')
   await service.until(() => (stored().length < PLACES.length ? ['the stored data'] : []))
   const locked = ids(all, 'acknowledged', 'lock').length
-  for (const { map, topic, counter } of stored()) {
+  for (const { map, topic, standalone, rows, counter } of stored()) {
     expect([...lost(service, 'map', map), ...lost(service, 'topic', topic)]).toEqual([])
-    expect(topic).toEqual([...new Set(topic)])
+    expect([...lost(service, 'standalone topic', standalone), ...lost(service, 'sql', rows)]).toEqual([])
+    for (const list of [topic, standalone, rows]) expect(list).toEqual([...new Set(list)])
     // Each killed process may have counted once without reporting it.
     expect(counter).toBeGreaterThanOrEqual(locked)
     expect(counter).toBeLessThanOrEqual(locked + PLACES.length)
