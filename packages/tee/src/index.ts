@@ -31,7 +31,7 @@ export { ownPolicy } from './own-policy.ts'
 export type { OwnPolicy, OwnPolicyOptions } from './own-policy.ts'
 export { verifySnpReport } from './snp.ts'
 export { verifyTdxQuote } from './tdx.ts'
-export { createTeeTicket, readTeeTicket, reportDataOf, TEE_CLASS } from './ticket.ts'
+export { readTeeTicket } from './ticket.ts'
 export type {
   CcaKey,
   CcaMeasurements,

@@ -1,6 +1,7 @@
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { generateSecretKey, MosaikError, peerIdOf, uniqueId } from '@mosaik/core'
-import { createTeeTicket, inspectEvidence, readTeeTicket, verifyCcaToken, verifySnpReport, verifyTdxQuote } from '@mosaik/tee'
+import { inspectEvidence, readTeeTicket, verifyCcaToken, verifySnpReport, verifyTdxQuote } from '@mosaik/tee'
+import { createTeeTicket } from '../src/ticket.ts'
 import type { TdxCollateral } from '@mosaik/tee'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'

@@ -1,5 +1,6 @@
 import { peerIdOf, secretKey, uniqueId } from '@mosaik/core'
-import { createTeeTicket, ownPolicy, reportDataOf, teeValidator, verifyCcaToken } from '@mosaik/tee'
+import { ownPolicy, teeValidator, verifyCcaToken } from '@mosaik/tee'
+import { createTeeTicket, reportDataOf } from '../src/ticket.ts'
 import type { CcaPolicy, OwnPolicy, QuoteProvider } from '@mosaik/tee'
 import { createMockTee } from '@mosaik/tee/testing'
 import type { MockTee } from '@mosaik/tee/testing'

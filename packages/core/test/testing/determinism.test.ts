@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import fc from 'fast-check'
 import type { ByteStream, Endpoint, Prng } from '@mosaik/core'
-import { record, simWorld } from '@mosaik/core/testing'
+import { simWorld } from '@mosaik/core/testing'
+import { record } from '../../src/testing/suite/recorder.ts'
 import type { SimWorld } from '@mosaik/core/testing'
 import { EventQueue, type SimEvent } from '../../src/testing/sim/event-queue.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { ByteStream } from '@mosaik/core'
-import { patternBytes, record, sendAll } from '@mosaik/core/testing'
+import { patternBytes, record, sendAll } from '../../src/testing/suite/recorder.ts'
 import { addressOf, gone, pairOf, streamBetween, TALK, within } from './support.ts'
 
 describe('simulated paths', () => {

@@ -7,13 +7,13 @@ import { decodeEntryData } from '../wire/entry-codec.ts'
 import { snapshotShape } from '../wire/message-codec.ts'
 import { incarnationShape, struct, type Shape } from '../wire/shape.ts'
 
-export type { Configuration, Voter } from '../logic/configuration.ts'
+export type { Configuration } from '../logic/configuration.ts'
 export type { EntryData } from '../logic/entry.ts'
 export type { Lineage } from '../logic/lineage/lineage.ts'
 export type { SnapshotMeta } from '../logic/snapshot/snapshot-meta.ts'
 export type { StoredState } from '../driver/log/store.ts'
 
-export interface StoredSnapshot {
+interface StoredSnapshot {
   readonly incarnation: string
   readonly snapshot: SnapshotMeta
 }

@@ -1,6 +1,6 @@
 /** A guest in a process of its own: `guest.ts <address> <what it shows> <the vendor's keys in hex>`. Prints its peer id, and each item that it receives. */
 import { createNetwork } from '@mosaik/node'
-import { createTeeTicket, reportDataOf } from '@mosaik/tee'
+import { createTeeTicket, reportDataOf } from '../../src/ticket.ts'
 import { createMockTee } from '@mosaik/tee/testing'
 import { IMAGE, joinAll, OTHER_IMAGE, show } from './definitions.ts'
 

@@ -1,5 +1,5 @@
 import type { LogStore } from '@mosaik/raft'
-import { readStoredEntry, readStoredState } from '@mosaik/raft/testing'
+import { readStoredEntry, readStoredState } from '@mosaik/raft/internal'
 
 /** Learns from a member's store whether its log has the `yield` entry that ends its lineage. */
 export class YieldWatch {

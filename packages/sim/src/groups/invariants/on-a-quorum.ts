@@ -1,4 +1,4 @@
-import type { Configuration } from '@mosaik/raft/testing'
+import type { Configuration } from '@mosaik/raft/internal'
 import type { MemberInvariant } from '../world/members-sim.ts'
 import { configurationOf, type SeenEntry, type GroupOracle } from '../world/oracle.ts'
 

@@ -14,7 +14,7 @@ import {
   type NewSnapshot,
   type Term,
 } from '@mosaik/raft'
-import { readStoredSnapshot, readStoredState, type SnapshotMeta, type StoredState } from '@mosaik/raft/testing'
+import { readStoredSnapshot, readStoredState, type SnapshotMeta, type StoredState } from '@mosaik/raft/internal'
 import { createDraw, type Draw } from '../../draw.ts'
 import { type InvariantSpec, WatchedRun } from '../../watched-run.ts'
 import type { MembershipPlan, MembersPlan, MemberNodePlan } from '../plan/types.ts'

@@ -1,6 +1,6 @@
 import type { Index, LineageId, LogEntry, Term } from '@mosaik/raft'
-import { readStoredEntry } from '@mosaik/raft/testing'
-import type { Configuration, EntryData, Lineage } from '@mosaik/raft/testing'
+import { readStoredEntry } from '@mosaik/raft/internal'
+import type { Configuration, EntryData, Lineage } from '@mosaik/raft/internal'
 
 /** A command that carries the id of its call. */
 export interface Numbered {

@@ -16,7 +16,7 @@ const REFUSAL_MS = 5_000
 /** A result of a function has at most 16 MiB, and a response may have more. */
 const PIECE_BYTES = 2 ** 20
 const CLOSE_BODY = Buffer.from('{"requests":[{"type":"close"}]}')
-/** No caller's body that is passed on has this baton. A node of 0.12 ignores it, and closes the stream. */
+/** No caller's body that is passed on has this baton. */
 const REFUSAL_BODY = Buffer.from('{"baton":"too-large","requests":[{"type":"close"}]}')
 /** The codes of a call that has not run. */
 const NOT_RUN: readonly unknown[] = ['ERR_OFFLINE', 'ERR_BUSY', 'ERR_NOT_ALLOWED']
