@@ -2,6 +2,7 @@ import { beforeEach, expect, test } from 'vitest'
 import type { PeerId } from '@mosaik/core'
 import { appendOwn } from '../../src/logic/replication/append.ts'
 import { onSighting } from '../../src/logic/lineage/merge.ts'
+import { hasRecentAbsence } from '../../src/logic/membership/absence.ts'
 import { canQuiesce } from '../../src/logic/quiescence.ts'
 import { Cluster } from './cluster.ts'
 
@@ -142,4 +143,12 @@ test('a leader that loses its bonds skips no more ticks', () => {
   expect(leader.core.state.isQuiescent).toBe(true)
   for (const { name } of cluster.live) cluster.unbond(leader.name, name)
   expect(canQuiesce(leader.core.state, new Map(), 1_000)).toBe(false)
+})
+
+test('a missing voter keeps the leader awake until it can be removed, also if a peer has heard it later', () => {
+  const { state } = cluster.leader()!.core
+  const { memberGrace } = state.options.timing
+  const absences = new Map([['c', { notedAt: 0, since: 400 }]])
+  const isRecentAt = (now: number): boolean => hasRecentAbsence({ ...state, absences, now })
+  expect([memberGrace, memberGrace + 400, memberGrace + 401].map(isRecentAt)).toEqual([true, true, false])
 })

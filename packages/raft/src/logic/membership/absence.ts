@@ -32,9 +32,12 @@ export function noteAbsences(s: State): void {
   }
 }
 
-/** Whether a voter has gone missing within `memberGrace`. A longer absence is that of a voter that keeps its seat. */
+/**
+ * Whether a voter has gone missing within `memberGrace`, for this member or for a peer that has heard it later. A longer absence is
+ * that of a voter that keeps its seat.
+ */
 export function hasRecentAbsence({ absences, now, options }: State): boolean {
-  return absences.size > 0 && absences.values().some(({ notedAt }) => now - notedAt <= options.timing.memberGrace)
+  return absences.size > 0 && absences.values().some(({ notedAt, since }) => now - Math.max(notedAt, since) <= options.timing.memberGrace)
 }
 
 export function forgetFormerVoters({ absences, log }: State): void {
