@@ -82,6 +82,14 @@ class DiscoveryHandle implements Discovery {
     return this.#node.connector.isBootstrapping
   }
 
+  get refusedBy(): string | undefined {
+    return this.#node.connector.firstContact.refusedBy
+  }
+
+  get unansweredBootstrap(): string | undefined {
+    return this.#node.connector.firstContact.unanswered
+  }
+
   get isLoading(): boolean {
     return this.#node.isLoading
   }

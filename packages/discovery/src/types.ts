@@ -290,6 +290,10 @@ export interface Discovery extends AsyncDisposable {
   readonly isBootstrapping?: boolean
   /** @internal Like `isBootstrapping`, but also for the peers that this node has found or was given later. */
   readonly isMakingContact?: boolean
+  /** @internal A bootstrap address whose node refuses this network's name or secret, or a found node that refuses the secret. */
+  readonly refusedBy?: string | undefined
+  /** @internal A bootstrap address that may lead to another node, if this node has never had a peer other than a client. */
+  readonly unansweredBootstrap?: string | undefined
   /** @internal Whether the first sync is still running, so that the catalog may be a small part of the network. */
   readonly isLoading?: boolean
   /** @internal Whether `announceAfter` still keeps this node out of the shared catalog. */

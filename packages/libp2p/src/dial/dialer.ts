@@ -1,5 +1,5 @@
 import { type Clock, isPeerId, joinAddress, MosaikError, type PeerId, sleep, splitAddress } from '@mosaik/core'
-import { abortable, deadline } from '@mosaik/core/internal'
+import { abortable, deadline, selfDialError } from '@mosaik/core/internal'
 import type { Connection } from '@libp2p/interface'
 import type { ConnectionManager } from '../connection/manager.ts'
 import { PendingHandshakes, isSharedHandshake, isTimeout, type PendingHandshakesInit } from './pending-handshakes.ts'
@@ -82,7 +82,7 @@ export class Dialer {
   async connect(to: string, signal: AbortSignal): Promise<PeerConnection> {
     const { address, peerId } = splitAddress(to)
     if (peerId === undefined) return this.#reachAny(address, signal)
-    if (peerId === this.#init.id) throw new MosaikError('ERR_UNREACHABLE', `cannot dial: ${to} is this node itself`)
+    if (peerId === this.#init.id) throw selfDialError(`cannot dial: ${to} is this node itself`)
     const current = this.#init.connections.current(peerId)
     if (current !== undefined) return current
     if (address !== '') return this.#reach(peerId, this.#init.book.get(peerId), signal, to)
@@ -105,7 +105,7 @@ export class Dialer {
   async #reachAny(address: string, signal: AbortSignal): Promise<PeerConnection> {
     const { candidates, id, listensAt } = this.#init
     const others = (await candidates(address, signal)).filter((each) => !listensAt(each) && splitAddress(each).peerId !== id)
-    if (others.length === 0) throw new MosaikError('ERR_UNREACHABLE', `cannot dial: ${address} is this node itself`)
+    if (others.length === 0) throw selfDialError(`cannot dial: ${address} is this node itself`)
     return this.#share(address, others, undefined, signal)
   }
 
@@ -261,7 +261,7 @@ export class Dialer {
       return await this.#handshakes.dial(address, controller.signal)
     } catch (error) {
       if (controller.signal.aborted) throw controller.signal.reason
-      throw (error as Error).message === LIBP2P_SELF_DIAL ? new Error(SELF_DIAL, { cause: error }) : error
+      throw (error as Error).message === LIBP2P_SELF_DIAL ? selfDialError(SELF_DIAL) : error
     } finally {
       cancel()
       signal.removeEventListener('abort', onAbort)

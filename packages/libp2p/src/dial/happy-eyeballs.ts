@@ -1,5 +1,5 @@
 import { type Clock, MosaikError, type PeerId } from '@mosaik/core'
-import { abortable } from '@mosaik/core/internal'
+import { abortable, isSelfDial, selfDialError } from '@mosaik/core/internal'
 import { byPreference, dialOrder, staggerMs } from './logic/dial-order.ts'
 import type { PeerConnection } from '../connection/peer-connection.ts'
 
@@ -29,6 +29,7 @@ export class HappyEyeballs {
   #started = 0
   #isStarting = false
   #isLost = false
+  #hasReachedSelf = false
 
   constructor(init: HappyEyeballsInit, addresses: readonly string[]) {
     this.#init = init
@@ -76,6 +77,7 @@ export class HappyEyeballs {
       this.#end.resolve(await this.#init.attempt(address, this.#signal))
     } catch (error) {
       if (MosaikError.is(error, 'ERR_DIFFERENT_NETWORK')) this.#end.reject(error)
+      this.#hasReachedSelf ||= isSelfDial(error)
       this.#failures.push(`${address}: ${(error as Error).message}`)
       if (this.#failures.length === this.#candidates.length) this.#lose(this.#failures)
     }
@@ -86,6 +88,6 @@ export class HappyEyeballs {
     const whom = this.#init.peer ?? 'the address'
     const tried = failures.map((failure) => `\n  ${failure}`).join('')
     const message = `${whom} could not be reached.\nTried:${tried}\nIs the peer running, listening there, and not behind a firewall?`
-    this.#end.reject(new MosaikError('ERR_UNREACHABLE', message))
+    this.#end.reject(this.#hasReachedSelf ? selfDialError(message) : new MosaikError('ERR_UNREACHABLE', message))
   }
 }

@@ -1,6 +1,7 @@
 import { MosaikError } from '../../check/error.ts'
 import type { NetworkId, PeerId } from '../../id/types.ts'
 import type { NetworkSecrets, SecretMismatch } from '../../net/network-secret.ts'
+import { selfDialError } from '../../net/self-dial.ts'
 import { connectEnds, type ConnectionEnd, type ConnectionOwner } from './connection.ts'
 import type { SimHost } from './host.ts'
 import type { Medium } from './medium.ts'
@@ -88,8 +89,12 @@ export class DialAttempt {
   }
 
   fail(code: 'ERR_UNREACHABLE' | 'ERR_DIFFERENT_NETWORK' | 'ERR_CLOSED', message: string): void {
+    this.#reject(new MosaikError(code, message))
+  }
+
+  #reject(error: MosaikError): void {
     this.#settle()
-    this.#outcome.reject(new MosaikError(code, message))
+    this.#outcome.reject(error)
   }
 
   #settle(): void {
@@ -119,7 +124,7 @@ export class DialAttempt {
   #onAnswer(acceptor: DialEndpoint): void {
     if (this.#settled) return
     const { id } = this.#from
-    if (acceptor.id === id) return this.fail('ERR_UNREACHABLE', `the peer at ${this.#address} is this node itself`)
+    if (acceptor.id === id) return this.#reject(selfDialError(`the peer at ${this.#address} is this node itself`))
     if (this.#expected !== undefined && acceptor.id !== this.#expected) {
       return this.fail('ERR_UNREACHABLE', `the peer at ${this.#address} is ${acceptor.id}, not the expected ${this.#expected}`)
     }

@@ -1,6 +1,7 @@
 import { createWatch, isAddress, isPeerId, type PeerId, sleep, splitAddress, type WatchSource } from '@mosaik/core'
 import { backoff, createAllowance } from '@mosaik/core/internal'
 import { keyOf } from '../../logic/catalog/statement.ts'
+import { outcomeOfFailure } from '../../logic/dial-outcome.ts'
 import { firstNeighbours } from '../../logic/first-neighbours.ts'
 import { JoinBurst } from '../../logic/join-burst.ts'
 import { RedialBook, type RedialTargets } from '../../logic/redial-book.ts'
@@ -9,6 +10,7 @@ import { sample } from '../../logic/schedule.ts'
 import { forEachValue, type DiscoveryContext } from '../context.ts'
 import { DialQueue } from './dial-queue.ts'
 import { isPeerSetName, DnsNameDialer } from './dns-name-dialer.ts'
+import { FirstContact } from './first-contact.ts'
 
 /** Maximum number of addresses dialled from one DHT or local-network lookup result. The rest are ignored. */
 const MAX_HINTS = 8
@@ -70,6 +72,7 @@ export class Connector {
   onDialled: (peer: PeerId) => Promise<void> = () => Promise.resolve()
   /** Called with a peer whose dial has failed. */
   onUndialable: (peer: PeerId) => void = () => {}
+  readonly firstContact: FirstContact
   readonly #node: DiscoveryContext
   readonly #neighbours: () => ReadonlySet<PeerId>
   readonly #dialQueue: DialQueue
@@ -103,11 +106,13 @@ export class Connector {
   constructor(node: DiscoveryContext, neighbours: () => ReadonlySet<PeerId>) {
     this.#node = node
     this.#neighbours = neighbours
+    this.firstContact = new FirstContact(node)
     this.#book = new RedialBook(node.config.bootstrap.filter((address) => !this.#isName(address) && !this.#isOwn(address)))
     this.#selfKey = keyOf(node.endpoint.id)
     this.#dialQueue = new DialQueue(node)
     this.#dialQueue.onReached = (to, peer) => this.#reached(to, peer)
-    this.#dialQueue.onUnreachable = (to) => {
+    this.#dialQueue.onUnreachable = (to, error) => {
+      this.firstContact.record(to, outcomeOfFailure(error), this.#contacts.has(to))
       this.#dialEnded(to)
       if (!isPeerId(to)) return
       this.#avoid(to)
@@ -182,6 +187,7 @@ export class Connector {
         return this.#joinThrough(peer)
       },
       onUnreachable: (error) => this.#dialQueue.reportFailure(name, error),
+      onOutcome: (outcome) => this.firstContact.record(name, outcome, false),
     })
     this.#names.set(name, dialer)
     this.#node.scope.spawn((signal) => dialer.run(signal))
@@ -247,6 +253,7 @@ export class Connector {
     const { bootstrap, known, heardOf } = this.#lost()
     // A new node may have taken over a bootstrap address, and cannot find this one by itself.
     for (const address of [...bootstrap, ...sample(known, 1, prng), ...sample(heardOf, 1, prng)]) this.#dialQueue.dial(address)
+    for (const to of this.firstContact.refusing) this.#dialQueue.dial(to)
     // One of all peers is drawn, so that an unreachable peer is dialled about once per interval, whatever the size of the network.
     const { store } = this.#node.state
     if (store.unreachablePeers === 0) return
@@ -255,6 +262,7 @@ export class Connector {
 
   /** Schedules a new choice of neighbours, after the catalog, the neighbours or the connections have changed. */
   changed(): void {
+    this.firstContact.notePeers()
     this.#isolated.set(this.#neighbours().size === 0 || this.#node.state.store.livePeers === 0)
     if (this.#planned) return
     this.#planned = true
@@ -374,6 +382,7 @@ export class Connector {
   }
 
   #reached(to: string, peer: PeerId): void {
+    this.firstContact.record(to, 'peer', false)
     if (to !== peer) this.#book.answered(to, peer)
     this.#failed.delete(peer)
     const isBootstrap = this.#node.config.bootstrap.includes(to)

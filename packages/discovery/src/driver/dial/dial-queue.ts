@@ -12,7 +12,7 @@ const MAX_WAITING = 256
 export class DialQueue {
   /** Called after a successful dial. `to` is the dialled address or peer id. */
   onReached: (to: string, peer: PeerId) => void = () => {}
-  onUnreachable: (to: string) => void = () => {}
+  onUnreachable: (to: string, error: unknown) => void = () => {}
   readonly #node: DiscoveryContext
   readonly #waiting = new Set<string>()
   readonly #dialling = new Set<string>()
@@ -62,7 +62,7 @@ export class DialQueue {
     } catch (error) {
       if (signal.aborted) return
       this.reportFailure(to, error)
-      this.onUnreachable(to)
+      this.onUnreachable(to, error)
     }
   }
 

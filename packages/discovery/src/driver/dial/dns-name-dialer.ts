@@ -1,5 +1,6 @@
 import { MosaikError, type PeerId, sleep, splitAddress } from '@mosaik/core'
 import { dialAddresses } from '@mosaik/core/internal'
+import { type DialOutcome, outcomeOfFailure, outcomeOfName } from '../../logic/dial-outcome.ts'
 import { jittered, sample } from '../../logic/schedule.ts'
 import type { DiscoveryContext } from '../context.ts'
 
@@ -39,6 +40,8 @@ export interface DnsNameDialerHooks {
   onReached(peer: PeerId): Promise<void>
   /** Called when no peer can be reached at any address of the DNS name, and the failure is unlikely to be temporary. */
   onUnreachable(error: unknown): void
+  /** Called after each lookup and dial, with what the name now leads to. */
+  onOutcome(outcome: DialOutcome): void
 }
 
 /** Resolves one DNS name periodically, and dials each resulting address at which this node knows no peer. */
@@ -51,6 +54,8 @@ export class DnsNameDialer {
   readonly #firstDials = new Set<string>()
   /** For each address from the latest DNS lookup, the peer that last answered there. */
   readonly #owners = new Map<string, PeerId>()
+  /** For each address from the latest DNS lookup, what its latest dial has found. */
+  #outcomes = new Map<string, DialOutcome>()
   /** Number of catalog syncs in progress. */
   #syncs = 0
   #hasAnswered = false
@@ -113,6 +118,8 @@ export class DnsNameDialer {
       signal.throwIfAborted()
       log.debug('could not resolve %s: %s', this.#name, (error as Error).message)
       this.#onFailure(error, true)
+      // A name that has ceased to exist lists nobody. A timeout says nothing about it.
+      if (!MosaikError.is(error, 'ERR_TIMEOUT')) this.#list([], new Set())
       return !MosaikError.is(error, 'ERR_TIMEOUT')
     }
   }
@@ -121,6 +128,7 @@ export class DnsNameDialer {
     const { endpoint, scope } = this.#node
     const others = addresses.filter((address) => endpoint.listensAt?.(address) !== true && splitAddress(address).peerId !== endpoint.id)
     if (others.length === 0) this.#failingSince = undefined
+    this.#list(addresses, new Set(others))
     for (const address of new Set(this.#owners.keys()).difference(new Set(others))) this.#owners.delete(address)
     let listed: ReadonlyMap<string, PeerId> | undefined
     const isOwned = (owner: PeerId | undefined): boolean => owner !== undefined && !this.#hooks.isMissing(owner)
@@ -134,6 +142,16 @@ export class DnsNameDialer {
       if (!this.#hasLookedUp) this.#firstDials.add(address)
       scope.spawn((signal) => this.#dial(address, isReplica, signal))
     }
+  }
+
+  #list(addresses: readonly string[], others: ReadonlySet<string>): void {
+    const known = this.#outcomes
+    this.#outcomes = new Map(addresses.map((address) => [address, others.has(address) ? (known.get(address) ?? 'nobody') : 'self']))
+    this.#hooks.onOutcome(outcomeOfName(this.#outcomes))
+  }
+
+  #record(address: string, outcome: DialOutcome): void {
+    if (this.#outcomes.has(address)) this.#hooks.onOutcome(outcomeOfName(this.#outcomes.set(address, outcome)))
   }
 
   /** Returns the catalog's peers by address. An unreachable peer is left out, because a new node may have taken its address. */
@@ -154,9 +172,11 @@ export class DnsNameDialer {
     metrics.dials.add()
     try {
       const peer = await endpoint.connect(address, { signal })
+      this.#record(address, 'peer')
       await this.#onAnswer(address, peer)
     } catch (error) {
       signal.throwIfAborted()
+      this.#record(address, outcomeOfFailure(error))
       log.debug('could not dial %s, an address of %s: %s', address, this.#name, (error as Error).message)
       const isAbsent = MosaikError.is(error, 'ERR_UNREACHABLE') || MosaikError.is(error, 'ERR_TIMEOUT')
       this.#onFailure(error, (isReplica && isAbsent) || this.#dialling.size > 1)
