@@ -71,7 +71,8 @@ const CONSENSUS: ConsensusOptions = {
 
 /** Returns a room's collections. The room's name is their secret, so only nodes that know the name can join. */
 export function definitionsOf(room: string): Definitions {
-  const options = { version: 1, secret: `mosaik-chat/${room}`, consensus: CONSENSUS }
+  // Both sides of a partition keep chatting, and their messages merge later.
+  const options = { version: 1, secret: `mosaik-chat/${room}`, consensus: CONSENSUS, quorum: 1 }
   return {
     present: defineMap<PeerId, string>('chat.present', undefined, options),
     messages: defineVec<ChatMessage>('chat.messages', undefined, options),

@@ -14,6 +14,7 @@ import type { CollectionOptions } from './types/index.ts'
  */
 const PARTS: unique symbol = Symbol.for('mosaik.collection') as never
 const MAX_NAME = 1_024
+const LISTED_VERSIONS = 100
 /** Identifies this evaluation of the package. */
 const THIS_COPY: { readonly release: string } = { release: MOSAIK_VERSION }
 
@@ -29,7 +30,7 @@ export interface DefinitionParts {
   readonly copy?: typeof THIS_COPY
   /** The options as the caller passed them. */
   readonly options: CollectionOptions
-  readonly joining: Pick<JoinOptions, keyof ReplicaOptions | 'consensus' | 'requireTicket' | 'storage' | 'sync'> & {
+  readonly joining: Pick<JoinOptions, keyof ReplicaOptions | 'consensus' | 'keysOfVersions' | 'requireTicket' | 'storage' | 'sync'> & {
     readonly key: GroupKey
   }
 }
@@ -66,6 +67,7 @@ export function defineKind<Reader, Writer>(
     options: checked,
     joining: {
       key: groupKeyOf(id, secret),
+      ...(secret !== undefined && { keysOfVersions: () => keysOfVersions(name, version, secret) }),
       ...(consensus !== undefined && { consensus }),
       ...replicaOptionsOf(checked),
       ...(requireTicket !== undefined && { requireTicket }),
@@ -133,6 +135,12 @@ export function groupKeyOf(id: StoreId, secret: string | undefined): GroupKey {
   if (secret === undefined) return groupKey(deriveId(id, 'collection'))
   if (typeof secret === 'string' && secret.length > 0) return groupKey(deriveId(uniqueId(secret), id))
   throw new MosaikError('ERR_INVALID_OPTION', 'secret must be a non-empty string') // the error must not include the secret
+}
+
+/** See `JoinOptions.keysOfVersions`. A large version, such as a date, does not show which one came before it. */
+function keysOfVersions(name: string, version: number | undefined, secret: string): GroupKey[] | 'any' {
+  if (version !== undefined && version >= LISTED_VERSIONS) return 'any'
+  return [undefined, ...Array(LISTED_VERSIONS).keys()].map((each) => groupKeyOf(storeIdOf(name, each), secret))
 }
 
 /** Returns the {@link ReplicaOptions} that are given. */

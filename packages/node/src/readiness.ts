@@ -9,7 +9,8 @@ type Described = Omit<ReturnType<NonNullable<Network['collections']['describeDat
 /**
  * Returns two functions that say why a node is not ready. `awaited` is for `ready()`, and always counts streams that are
  * connecting. `reasons` is for probes, and counts them only until the node has once been ready, so that a new peer or
- * producer takes no node out of service. The same holds for the copies that a client has yet to receive.
+ * producer takes no node out of service. The same holds for the copies that a client has yet to receive, and for
+ * a group that waits for other replicas to open it.
  */
 export function createReadiness(
   layers: Pick<Network, 'discovery' | 'streams' | 'groups' | 'collections'>,
@@ -29,14 +30,14 @@ export function createReadiness(
 
 function unreadyReasons(
   { discovery, groups, collections }: Pick<Network, 'discovery' | 'groups' | 'collections'>,
-  withCopies: boolean,
+  isStrict: boolean,
 ): readonly string[] {
   const unready = groups.unready()
   const behind = (noun: string, all: readonly Described[] = []): string[] =>
     all
       .filter(
         ({ isOnline, group, client }) =>
-          (!isOnline || (withCopies && client?.missing !== undefined)) && !unready.some(({ id }) => id === group),
+          (!isOnline || (isStrict && client?.missing !== undefined)) && !unready.some(({ id }) => id === group),
       )
       .map(({ name, options, client }) => {
         const title = options.secret === undefined ? `${noun} ${name}` : `a ${noun}`
@@ -47,7 +48,9 @@ function unreadyReasons(
     ...(discovery.isBootstrapping === true && discovery.isLoading === true && discovery.catalog.value.size > 0
       ? ['the catalog is still arriving']
       : []),
-    ...unready.filter(({ isExcused }) => isExcused !== true).map(({ reason }) => reason),
+    ...unready
+      .filter(({ isExcused, isExcusedSoon }) => isExcused !== true && (isStrict || isExcusedSoon !== true))
+      .map(({ reason }) => reason),
     ...behind('collection', collections.describe()),
     ...behind('database', collections.describeDatabases?.()),
   ]

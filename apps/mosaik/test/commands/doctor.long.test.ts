@@ -30,7 +30,7 @@ async function withShop(storage: 'memory' | 'disk', test: (shop: Shop) => Promis
   const scene = createScene((name, discovery) => world.node(name, { discovery, logger: { ...silentLogger } }))
   const open: Shop['open'] = async (network, name) => {
     const disk = world.disk(name).mount({ clock: network.discovery.endpoint.clock })
-    const stock = network.collections.writer(Stock, storage === 'disk' ? { storage: fileLog('/log', { disk }) } : {})
+    const stock = network.collections.writer(Stock, storage === 'disk' ? { storage: fileLog('/log', { disk }) } : { quorum: 1 })
     await stock.when.online()
     await stock.group.members.until((all) => all.some(({ peerId, standing }) => peerId === network.local.id && standing === 'voter'))
     return { network, stock }

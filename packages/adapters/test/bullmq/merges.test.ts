@@ -8,8 +8,8 @@ import { jobsOf, programOn } from './program.ts'
 function merging({ before = async () => {}, apart, after }) {
   return async () => {
     await using world = simWorld({ seed: 1, latency: { min: 0.2, max: 1 } })
-    const first = await world.node('app', { logger: false })
-    const nodes = [first, await world.node('app', { logger: false, bootstrap: first.local.addresses })]
+    const first = await world.node('app', { logger: false, quorum: 1 })
+    const nodes = [first, await world.node('app', { logger: false, quorum: 1, bootstrap: first.local.addresses })]
     const sides = nodes.map((node) => programOn(node))
     const until = async (holds) => {
       while (!holds()) await world.run(100)

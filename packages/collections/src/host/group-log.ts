@@ -52,7 +52,7 @@ export class GroupLog extends GatheringLog implements CollectionLog {
     return this.group.leader
   }
   get isOnline(): boolean {
-    return this.group.isOnline
+    return this.group.leader !== undefined
   }
   get route(): CollectionLog['route'] {
     return this.group.leadership.route
@@ -100,7 +100,7 @@ export class GroupLog extends GatheringLog implements CollectionLog {
     const { when } = this.group
     const confirm = async (): Promise<void> => void (await retryTransient(clock, () => this.read({ signal }), signal, signal))
     while (!signal.aborted) {
-      await when.online({ signal })
+      await when.leaderElected({ signal })
       await confirm()
       this.isCaughtUp = true
       this.#wake()

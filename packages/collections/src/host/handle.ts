@@ -283,6 +283,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
       this.#context.readAfterClose()
     }
     const { replica, hasCopy } = this.#context
+    if (!replica.log.isCaughtUp) replica.log.group?.leadership.assertReadable()
     if (!hasCopy || replica.part !== undefined || replica.host.isEarly) this.#checkRead()
     return replica.state
   }

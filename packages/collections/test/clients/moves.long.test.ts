@@ -67,7 +67,7 @@ it(
 it(
   'a client with a copy settles on a leader if it reaches only the leaders of two lineages',
   withClients(async (world) => {
-    const [one, other] = [await world.database(), await world.database()]
+    const [one, other] = [await world.database({ quorum: 1 }), await world.database({ quorum: 1 })]
     await world.wait(() => one.group.members.value.length === 2)
     const db = await world.client()
     db.reader(Counts)
@@ -100,7 +100,7 @@ it(
 it(
   'the copies of a client follow a merge, and its leases end with the lineage that has ended',
   withClients(async (world) => {
-    const replicas = await world.three()
+    const replicas = await world.three({ quorum: 1 })
     const clients = [await world.client(), await world.client()]
     const maps = clients.map((db) => db.writer(Counts))
     for (const map of maps) await map.increment('n')

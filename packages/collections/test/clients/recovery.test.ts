@@ -52,7 +52,7 @@ it.each(['closed', 'killed'])('a client follows the successor of a replica that 
     await rows.set('old', 1)
     if (how === 'closed') await old.close()
     world.crash(world.nodeOf(old))
-    await world.database()
+    await world.database({ quorum: 1 })
     expect(await world.timed(world.wait(() => rows.isOnline && rows.size === 0))).toBeLessThan(5_000)
   })(),
 )
@@ -61,9 +61,9 @@ it(
   'a client that is cut off from its replica waits for it, although another lineage leads',
   { tags: ['slow'] },
   withClients(async (world) => {
-    const [own, db] = [await world.database(), await world.client()]
+    const [own, db] = [await world.database({ quorum: 1 }), await world.client()]
     await db.writer(Rows, { copy: false }).set('n', 1)
-    const other = await world.database()
+    const other = await world.database({ quorum: 1 })
     world.sim.partition([world.nodeOf(own).endpoint], [world.nodeOf(other).endpoint])
     await world.wait(() => [own, other].every(({ group }) => group.isLeader) && db.isOnline && own.group.lineage !== other.group.lineage)
     const { lineage } = db.group

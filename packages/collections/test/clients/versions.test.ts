@@ -28,7 +28,7 @@ it(
   'the changes that a client has missed during a recovery have versions of the new lineage',
   { tags: ['slow'] },
   withClients(async (world) => {
-    const replicas = await world.three()
+    const replicas = await world.three({ quorum: 1 })
     const db = await world.client()
     const counts = db.reader(Counts)
     await db.ready()

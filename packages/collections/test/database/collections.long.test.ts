@@ -13,7 +13,7 @@ import {
   defineWorkQueue,
   openDatabase,
 } from '../../src/index.ts'
-import { current, expectLimit, failure, inWorld, names } from './kit.ts'
+import { current, expectLimit, failure, inForkingWorld, inWorld, names } from './kit.ts'
 
 const [Orders, Locks, Jobs, Events] = [defineMap('orders'), defineLocks('locks'), defineWorkQueue('jobs'), defineTopic('events')]
 const decimal = { encode: (n) => Buffer.from(`${n}`), decode: (bytes) => BigInt(Buffer.from(bytes).toString()) }
@@ -254,7 +254,7 @@ it(
 
 it(
   'lineages merge collection by collection',
-  inWorld(async (world) => {
+  inForkingWorld(async (world) => {
     const [a, b, c] = await world.three()
     const map = (db, name) => db.writer(defineMap(name))
     for (const name of ['kept', 'dropped', 'gone']) await map(c, name).insert('old', 1)
@@ -290,7 +290,7 @@ it(
 
 it(
   'a merge keeps a collection that one side has created again with another kind, and the tokens of dropped locks',
-  inWorld(async (world) => {
+  inForkingWorld(async (world) => {
     const [a, , c] = await world.three()
     await c.writer(Orders).insert('old', 1)
     await (await c.writer(Locks).acquire('x')).release()
@@ -308,7 +308,7 @@ it(
 )
 
 it.each(['remove', 'drop'])('a renewal on the other side of a fork does not undo a %s, with no handle open', (how) =>
-  inWorld(async (world) => {
+  inForkingWorld(async (world) => {
     const [a, , c] = await world.three()
     const [ours, theirs] = [a.writer(Orders), c.writer(Orders)]
     await theirs.insert('session', 1, { ttl: '1h' })
@@ -339,7 +339,7 @@ it.each([
   ['an empty queue gives way', 'vec', async () => {}],
   ['a queue with only a schedule stays', 'work-queue', (jobs) => jobs.schedule('daily', { every: '24h' }, 1)],
 ])('where the other side of a fork has another kind, %s', (_, kind, prepare) =>
-  inWorld(async (world) => {
+  inForkingWorld(async (world) => {
     const [a, , c] = await world.three()
     const jobs = a.writer(defineWorkQueue('jobs'))
     await jobs.remove((await jobs.add(1)).id)

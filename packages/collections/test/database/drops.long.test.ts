@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { defineLocks, defineMap, defineTopic, defineVec, defineWorkQueue } from '../../src/index.ts'
-import { expectLimit, failure, inWorld, names } from './kit.ts'
+import { expectLimit, failure, inForkingWorld, inWorld, names } from './kit.ts'
 
 const [Orders, Locks, Events] = [defineMap('orders'), defineLocks('locks'), defineTopic('events')]
 const Jobs = defineWorkQueue('jobs', {}, { concurrency: 1 })
@@ -73,7 +73,7 @@ it(
 )
 
 it.each(['ends', 'continues'])('a queue keeps its limits if the side that %s has dropped it', (side) =>
-  inWorld(async (world) => {
+  inForkingWorld(async (world) => {
     const [a, , c] = await world.three()
     const [working, dropping] = side === 'ends' ? [a, c] : [c, a]
     working.writer(Jobs).work(() => world.sleep(5_000), { concurrency: 5 })
@@ -147,7 +147,7 @@ it(
 
 it(
   "a topic's read ends if the other side of a fork has dropped the topic",
-  inWorld(async (world) => {
+  inForkingWorld(async (world) => {
     const [a, , c] = await world.three()
     await c.writer(Events).append('old')
     const entries = c.reader(Events).read()[Symbol.asyncIterator]()
@@ -162,7 +162,7 @@ it(
 
 it(
   'idle Locks give way in a merge to the collection that has replaced them',
-  inWorld(async (world) => {
+  inForkingWorld(async (world) => {
     const [a, , c] = await world.three()
     await (await c.writer(Locks).acquire('x')).release()
     const merge = await world.fork(c, a)
@@ -175,7 +175,7 @@ it(
 
 it(
   'a holder learns of a higher token, although the other side of a fork has dropped its Locks',
-  inWorld(async (world) => {
+  inForkingWorld(async (world) => {
     const [a, , c] = await world.three()
     const held = await a.writer(Locks).acquire('x')
     await world.sleep(1_000)

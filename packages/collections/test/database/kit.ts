@@ -65,10 +65,14 @@ export async function expectLimit(world, db) {
   expect(producer.counts).toMatchObject({ active: 1, waiting: 1 })
 }
 
-export const inWorld = (test) => async () => {
-  await using world = new DatabaseWorld('database')
+const inWorldWith = (options) => (test) => async () => {
+  await using world = new DatabaseWorld('database', options)
   await world.sim.run(() => test(world), { within: '10m' })
 }
+
+export const inWorld = inWorldWith({})
+/** Both sides of a partition continue in this world. */
+export const inForkingWorld = inWorldWith({ quorum: 1 })
 
 export const failure = (code, text = '') => ({ code, message: expect.stringContaining(text) })
 export const names = (db) => db.list().map(({ name }) => name)

@@ -72,7 +72,7 @@ async function halfway(world: CollectionWorld, continuing: Collection<unknown>, 
 }
 
 it('pieces stay unseen until the last one, and the contributor waits for it', { tags: ['slow'] }, async () => {
-  await using world = new CollectionWorld('unseen')
+  await using world = new CollectionWorld('unseen', { quorum: 1 })
   const [main, other] = await world.some(2)
   const { continuing, ending } = await forked(world, main!, [other!])
   await halfway(world, continuing, ending[0]!)
@@ -89,7 +89,7 @@ it.each([0, 1])(
   'of two members with the same state one sends, and either finishes when the other is killed (%d)',
   { tags: ['slow'] },
   async (killed) => {
-    await using world = new CollectionWorld('resume')
+    await using world = new CollectionWorld('resume', { quorum: 1 })
     const [main, ...others] = await world.some(3)
     const storage = memoryLog()
     const open = (node: Node): Writer => node.collections.writer(Files, node === main ? { storage } : { retention })
@@ -107,7 +107,7 @@ it.each([0, 1])(
 )
 
 it('a member on disk that is killed during its contribution finishes it after the restart', { tags: ['slow'] }, async () => {
-  await using world = new CollectionWorld('restart')
+  await using world = new CollectionWorld('restart', { quorum: 1 })
   const [main, other] = await world.some(2)
   const open = (node: Node): Writer => node.collections.writer(Files, { retention, storage: diskOf(world, node) })
   const { continuing, ending } = await forked(world, main!, [other!], open)
@@ -120,7 +120,7 @@ it('a member on disk that is killed during its contribution finishes it after th
 })
 
 it('a member that joins by a snapshot during a contribution merges as the others do', { tags: ['slow'] }, async () => {
-  await using world = new CollectionWorld('joiner')
+  await using world = new CollectionWorld('joiner', { quorum: 1 })
   const [main, other] = await world.some(2)
   const { continuing, ending } = await forked(world, main!, [other!])
   await halfway(world, continuing, ending[0]!)
@@ -139,7 +139,7 @@ it('a member that joins by a snapshot during a contribution merges as the others
 })
 
 it('the leader drops the pieces of a state whose only holder has died', { tags: ['slow'] }, async () => {
-  await using world = new CollectionWorld('abandoned')
+  await using world = new CollectionWorld('abandoned', { quorum: 1 })
   const warnings: string[] = []
   const ignore = (): void => {}
   const warn = (...args: unknown[]): void => void warnings.push(format(...args))
@@ -154,7 +154,7 @@ it('the leader drops the pieces of a state whose only holder has died', { tags: 
 })
 
 it('a member starts again in a third lineage when the second one ends before the merge', { tags: ['slow'] }, async () => {
-  await using world = new CollectionWorld('third')
+  await using world = new CollectionWorld('third', { quorum: 1 })
   const [main, other, third] = await world.some(3)
   const rejoin = world.partition(third!)
   const last = third!.collections.writer(Files, { retention })
@@ -174,7 +174,7 @@ it.each(sized([2], [2, 4]))(
   'a member on disk that passes through %d lineages before a merge brings all their states after a restart',
   { tags: ['slow'] },
   async (count) => {
-    await using world = new CollectionWorld('passage')
+    await using world = new CollectionWorld('passage', { quorum: 1 })
     const [traveller, ...hosts] = await world.some(count + 1)
     const open = (node: Node): Writer => node.collections.writer(Files, { retention, storage: diskOf(world, node) })
     const heals = hosts.map((host) => world.partition(host))
@@ -204,7 +204,7 @@ it.each(sized([2], [2, 4]))(
 )
 
 it('values that the lineage holds are not sent, and a state that adds nothing is not sent at all', { tags: ['slow'] }, async () => {
-  await using world = new CollectionWorld('abridged')
+  await using world = new CollectionWorld('abridged', { quorum: 1 })
   const nodes = await world.some(3)
   const [a, , c] = nodes.map((node) => node.collections.writer(Files, { retention }))
   await fill(world, a!, 'shared', FILES, VALUE)
@@ -238,7 +238,7 @@ it(
   'quorum members that are spread over two lineages without a leader gather in one, with the writes of both',
   { tags: ['slow'] },
   async () => {
-    await using world = new CollectionWorld('gather')
+    await using world = new CollectionWorld('gather', { quorum: 1 })
     const nodes = await world.some(3)
     const open = (node: Node, quorum: number) => node.collections.writer(Lines, { quorum, storage: diskOf(world, node) })
     const heal = world.partition(nodes[2]!)
@@ -259,7 +259,7 @@ it(
 )
 
 it('a member on disk that has abandoned its lineage for lack of a quorum merges its state after a restart', async () => {
-  await using world = new CollectionWorld('abandoned and restarted')
+  await using world = new CollectionWorld('abandoned and restarted', { quorum: 1 })
   const [a, b] = await world.some(2)
   const open = (node: Node, quorum: number) => node.collections.writer(Lines, { quorum, storage: diskOf(world, node) })
   const heal = world.partition(b!)
@@ -285,7 +285,7 @@ it('a member on disk that has abandoned its lineage for lack of a quorum merges 
 })
 
 it('a member keeps its writes until it has caught up, although the log of the lineage that it joins has them', async () => {
-  await using world = new CollectionWorld('older snapshot')
+  await using world = new CollectionWorld('older snapshot', { quorum: 1 })
   const nodes = await world.some(2)
   const Patient = defineMap<string, string>('files')
   const handles = nodes.map((node) => node.collections.writer(Patient, { retention }))
@@ -308,7 +308,7 @@ it('a member keeps its writes until it has caught up, although the log of the li
 })
 
 it('a newcomer whose connection breaks while it fetches the stamps does not take the state without them', { tags: ['slow'] }, async () => {
-  await using world = new CollectionWorld('flap')
+  await using world = new CollectionWorld('flap', { quorum: 1 })
   const [a, b] = await world.some(2)
   const first = a!.collections.writer(Lines, { retention })
   await world.run(first.extend(Array.from({ length: 10_000 }, () => '')))
@@ -334,7 +334,7 @@ it('a newcomer whose connection breaks while it fetches the stamps does not take
 })
 
 it('a disk that fails while its member joins another lineage ends the collection on that node', async () => {
-  await using world = new CollectionWorld('full')
+  await using world = new CollectionWorld('full', { quorum: 1 })
   const [a, b] = await world.some(2)
   const heal = world.partition(b!)
   const storage = diskOf(world, b!)
@@ -347,7 +347,7 @@ it('a disk that fails while its member joins another lineage ends the collection
 })
 
 it('a reader whose only voter on disk is gone joins the lineage of the next writer', async () => {
-  await using world = new CollectionWorld('stranded')
+  await using world = new CollectionWorld('stranded', { quorum: 1 })
   const [a, b, c] = await world.some(3)
   const [writer, reader] = [a!.collections.writer(Files, { storage: diskOf(world, a!) }), b!.collections.reader(Files)]
   await fill(world, writer, 'old', 1)
@@ -362,7 +362,7 @@ it('a reader whose only voter on disk is gone joins the lineage of the next writ
 })
 
 it('close() hands the writes of a member without a majority to a leader in reach', async () => {
-  await using world = new CollectionWorld('last chance')
+  await using world = new CollectionWorld('last chance', { quorum: 1 })
   const [a, b, c] = await world.some(3)
   const heal = world.partition(c!)
   const [lost, survivor, other] = [a!, b!, c!].map((node) => node.collections.writer(Files))
@@ -379,7 +379,7 @@ it('close() hands the writes of a member without a majority to a leader in reach
 })
 
 it('a piece that needs longer than all timeouts arrives over a narrow link', { tags: ['slow'] }, async () => {
-  await using world = new CollectionWorld('slow piece')
+  await using world = new CollectionWorld('slow piece', { quorum: 1 })
   const Patient = defineMap<string, string>('files', undefined, { consensus: { maxVoters: 1 } })
   const [a, b] = await world.some(2)
   const heal = world.partition(b!)
@@ -393,7 +393,7 @@ it('a piece that needs longer than all timeouts arrives over a narrow link', { t
 })
 
 it('a refused write does not run again after a restart, although the store has yet to mark its lineage as handed over', async () => {
-  await using world = new CollectionWorld('refused')
+  await using world = new CollectionWorld('refused', { quorum: 1 })
   const Locks = defineMap<string, string>('locks')
   const [main, other] = await world.some(2)
   const heal = world.partition(other!)

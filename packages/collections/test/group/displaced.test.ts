@@ -11,7 +11,7 @@ const KEYS = ['k1', 'k2', 'k3', 'k4', 'k5', 'k6', 'k7']
 
 /** Two lineages write the same seven keys and merge. Returns what each member reported. */
 async function conflict(secret?: string) {
-  await using world = new CollectionWorld('displaced')
+  await using world = new CollectionWorld('displaced', { quorum: 1 })
   const definition = defineMap<string, Value>('prices', undefined, { consensus: 'fast', ...(secret !== undefined && { secret }) })
   const start = async () => {
     const warnings: string[] = []

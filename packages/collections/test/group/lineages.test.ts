@@ -14,7 +14,7 @@ async function gather<T>(from: AsyncIterable<T>, into: T[]): Promise<void> {
 
 describe('a lineage that loses a merge', () => {
   it('reports its versions as superseded, and hands its writes over', async () => {
-    await using world = new CollectionWorld('superseded')
+    await using world = new CollectionWorld('superseded', { quorum: 1 })
     const [a, b, c] = await world.some(3)
     // The partition creates two lineages. That of a and c gets more writes.
     const heal = world.partition(b!)

@@ -37,7 +37,7 @@ describe('a child lineage', () => {
 
 describe('a merge', () => {
   it("ends the locks of the ended side, queues its waiters again, and ends holders below that side's last token", async () => {
-    await using world = new CollectionWorld('merge')
+    await using world = new CollectionWorld('merge', { quorum: 1 })
     const [left, right] = await world.some(2, { logger: silentLogger })
     const heal = world.partition(right!)
     const [continuing, ending] = [left!.collections.writer(Locks), right!.collections.writer(Locks)]
@@ -60,7 +60,7 @@ describe('a merge', () => {
   })
 
   it('continues above the tokens of both sides, even if a clock was ahead', async () => {
-    await using world = new CollectionWorld('merged tokens')
+    await using world = new CollectionWorld('merged tokens', { quorum: 1 })
     const [left, right] = await world.some(2, { logger: silentLogger })
     const heal = world.partition(right!)
     const [continuing, ending] = [left!.collections.writer(Locks), right!.collections.writer(Locks)]

@@ -34,8 +34,10 @@ const MAX_BOOTSTRAP = 3
 export class CollectionWorld implements AsyncDisposable {
   readonly sim: SimWorld
   readonly nodes: Node[] = []
+  readonly #options: Pick<JoinOptions, 'quorum'>
 
-  constructor(seed: string | number) {
+  constructor(seed: string | number, options: Pick<JoinOptions, 'quorum'> = {}) {
+    this.#options = options
     this.sim = simWorld({ seed, latency: { min: 1, max: 4 } })
   }
 
@@ -104,7 +106,7 @@ export class CollectionWorld implements AsyncDisposable {
     const bootstrap = this.nodes.slice(0, MAX_BOOTSTRAP).flatMap((node) => node.endpoint.addresses.slice(0, 1))
     const discovery = await createDiscovery(endpoint, { bootstrap })
     const clients = ON_CLIENT ? ownClient(discovery) : undefined
-    const groups = createGroups(discovery)
+    const groups = createGroups(discovery, this.#options)
     const collections = inForm(createCollections(retention === undefined ? groups : keeping(groups, retention), memory), clients)
     const node: Node = { id: endpoint.id, endpoint, discovery, groups, collections }
     this.nodes.push(node)

@@ -90,7 +90,7 @@ describe('watch', () => {
   })
 
   it('resets for a version of the parent lineage, whose index the child may have used for another write', { tags: ['slow'] }, async () => {
-    await using world = new CollectionWorld('parent')
+    await using world = new CollectionWorld('parent', { quorum: 1 })
     const nodes = await world.some(3)
     const maps = nodes.map(({ collections }) =>
       collections.writer(defineMap('forked', {}, { consensus: { preset: 'fast', minMembers: 3 } })),

@@ -138,7 +138,7 @@ it('a check is final, although the next replica has a stricter schema and refuse
 
 it("a merge resubmits a client's commands, although it has already written in the lineage that continues", { tags: ['slow'] }, () =>
   stage(8, async (scene) => {
-    const options = { replicas: undefined, consensus: 'fast', resubmit: true }
+    const options = { replicas: undefined, quorum: 1, consensus: 'fast', resubmit: true }
     const { nodes, groups, node, client, replica } = await service(scene, options)
     await scene.pass(5_000)
     await client.executeMany(['a', 'b'])
@@ -230,7 +230,7 @@ it.each([
   [['x'.repeat(2 ** 20), 'lost', 'too'], false],
 ])('a client hears which of its commands a merge has discarded (%#)', { tags: ['slow'] }, (commands, complete) =>
   stage(8, async (scene) => {
-    const { nodes, groups, node, client, replica } = await service(scene, { replicas: undefined, consensus: 'fast' })
+    const { nodes, groups, node, client, replica } = await service(scene, { replicas: undefined, quorum: 1, consensus: 'fast' })
     const events = Array.fromAsync(client.events())
     await scene.pass(5_000)
     await client.execute('shared')

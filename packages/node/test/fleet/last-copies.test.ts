@@ -133,7 +133,7 @@ it('a voter on disk that returns as a reader does not keep the group offline', a
 it('a member that fetches another lineage gets online although a leaver hands it a snapshot meanwhile', { tags: ['slow'] }, async () => {
   await using system = deployment()
   const { world, start, fill } = system
-  const options = { retention: { entries: 4, bytes: 65_536, resubmitBytes: 0 } }
+  const options = { quorum: 1, retention: { entries: 4, bytes: 65_536, resubmitBytes: 0 } }
   const [leader, leaver, stuck, other] = [await start(), await start(), await start(), await start()]
   world.partition([other], [leader, leaver])
   const meetOther = world.partition([other], [stuck])

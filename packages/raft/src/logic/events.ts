@@ -2,7 +2,7 @@ import type { PeerId } from '@mosaik/core'
 import type { DiskUse, RoomStep } from './disk-use.ts'
 import type { EntryData } from './entry.ts'
 import type { Lineage } from './lineage/lineage.ts'
-import type { Holdings } from './lineage/state.ts'
+import type { Holdings, SignOfData } from './lineage/state.ts'
 import type { MemoryUse } from './membership/voter-selection.ts'
 import type { Message, MigrationReport, Proposal, RoundTrip, Upgrade } from './messages.ts'
 import type { Preference } from './options.ts'
@@ -21,7 +21,7 @@ export type Event =
    *   groups of a node may share one map.
    * - `isContactPending`: whether this member is still trying to reach a node that may already have started the group.
    *   If so, this member should not start the group itself yet, because that could create a second lineage.
-   * - `refusals`, `refusesItself`: the new values of these fields of `BootstrapState`.
+   * - `refusals`, `refusesItself`, `signOfData`: the new values of these fields of `BootstrapState`.
    */
   | {
       readonly type: 'tick'
@@ -30,6 +30,7 @@ export type Event =
       readonly isContactPending?: boolean
       readonly refusals?: number
       readonly refusesItself?: boolean
+      readonly signOfData?: SignOfData | undefined
     }
   | { readonly type: 'message'; readonly from: PeerId; readonly message: Message }
   /** A message arrived that only a later version understands. The core counts it and does nothing else. */

@@ -1,7 +1,8 @@
 import type { Disk, GroupId, Logger } from '@mosaik/core'
 import { diskTroubleOf } from '@mosaik/core/internal'
+import { isEmptyStore } from './empty-store.ts'
 import { storageError, thrownText } from './errors.ts'
-import { changesToOpen, kinshipOf, parseManifest, type StoreManifest } from './manifest.ts'
+import { changesToOpen, differsInKey, kinshipOf, parseManifest, type StoreManifest } from './manifest.ts'
 import type { LogStore, Opened, OpenOptions } from './types.ts'
 import { segmentNumber } from './wal/segment.ts'
 
@@ -24,6 +25,8 @@ interface Opening extends OpenOptions {
   readonly logger: Logger
   /** Whether the group was joined with the option `restore`. */
   readonly hasBackup: boolean
+  /** Whether a store of the same name with another key keeps the group from starting. */
+  readonly mayHaveWrongKey: boolean
 }
 
 interface FoundStore {
@@ -40,6 +43,11 @@ export class StoreInventory {
   readonly #found = new Map<string, Promise<FoundStore | undefined>>()
   /** The directories about which a warning was logged, each with its text. */
   readonly #warned = new Set<string>()
+  /** The directories that this node has opened. They belong to other groups of the program, even if those are closed now. */
+  readonly #opened = new Set<string>()
+  /** For each store that was opened without a log, the directories that may have its group's data under another key. */
+  readonly #otherKeys = new WeakMap<LogStore, readonly string[]>()
+  readonly #isEmpty = new Map<string, Promise<boolean>>()
   #layout: Layout | undefined
 
   constructor(inUse: () => Iterable<LogStore>) {
@@ -64,15 +72,40 @@ export class StoreInventory {
     if (layout === undefined || store.location === undefined) return store.open(options)
     const { disk, directory } = store.location
     const manifest = describe()
+    this.#opened.add(keyOf(directory))
     const own = await readStore(disk, directory)
-    if (own === undefined) this.#check(manifest, await this.unopened(layout), options)
+    const others = own === undefined ? await this.unopened(layout) : []
+    refuseChangedSettings(manifest, others, options)
     const opened = await store.open(options)
+    // A start with the wrong key leaves an empty store behind, so each later start must look again.
+    if (options.mayHaveWrongKey && store.last.index === 0) await this.#findOtherKeys(store, manifest, layout)
+    // The member itself says why it does not start beside a store with another key.
+    const ignored = others.filter((other) => this.#otherKeys.get(store)?.includes(other.directory) !== true)
+    this.#warnOfKin(manifest, ignored, options)
     if (JSON.stringify(own?.manifest) === JSON.stringify(manifest)) return opened
     await writeManifest(disk, directory, manifest).catch((error: unknown) =>
       options.logger.warn('%s cannot be written, and is tried again at the next start: %s', MANIFEST_FILE, thrownText(error)),
     )
     this.#found.delete(keyOf(directory))
     return opened
+  }
+
+  /** Returns the directory of a store that may have the data of this store's group under another key. */
+  otherKeyOf(store: LogStore): string | undefined {
+    return this.#otherKeys.get(store)?.find((directory) => !this.#opened.has(keyOf(directory)))
+  }
+
+  /** Closes `store` if it rejects, as a failed `open` must. */
+  async #findOtherKeys(store: LogStore, manifest: StoreManifest, layout: Layout): Promise<void> {
+    const others = await this.unopened(layout).catch((error: unknown) => store.close().then(() => Promise.reject(error as Error)))
+    const directories: string[] = []
+    for (const { directory, manifest: stored } of others) {
+      const key = keyOf(directory)
+      if (!differsInKey(stored, manifest) || this.#opened.has(key)) continue
+      if (!this.#isEmpty.has(key)) this.#isEmpty.set(key, isEmptyStore(layout.disk, directory))
+      if (!(await this.#isEmpty.get(key))) directories.push(directory)
+    }
+    this.#otherKeys.set(store, directories)
   }
 
   /** Returns the stores that no group of this node has open. Rejects with `ERR_STORAGE`. */
@@ -100,14 +133,7 @@ export class StoreInventory {
     return reading
   }
 
-  #check(next: StoreManifest, others: readonly FoundStore[], { logger, hasBackup }: Opening): void {
-    for (const { directory, manifest } of others) {
-      const changes = manifest === undefined ? [] : changesToOpen(manifest, next)
-      if (changes.length > 0)
-        throw storageError(
-          `${next.title} would start ${hasBackup ? 'from the backup' : 'empty'}, because its data was stored with other validators or settings. To keep the data, ${changes.join(', and ')}. To start without it, remove ${directory}`,
-        )
-    }
+  #warnOfKin(next: StoreManifest, others: readonly FoundStore[], { logger, hasBackup }: Opening): void {
     for (const [kinship, stores] of Map.groupBy(others, ({ manifest }) => kinshipOf(manifest, next))) {
       const key = `${stores[0]?.directory} ${kinship}`
       if (kinship === undefined || this.#warned.has(key)) continue
@@ -119,6 +145,16 @@ export class StoreInventory {
         : `it starts empty on this node, beside a store ${kinship}`
       logger.warn(`${start}\ndirectory: %s`, named.join(', '))
     }
+  }
+}
+
+function refuseChangedSettings(next: StoreManifest, others: readonly FoundStore[], { hasBackup }: Opening): void {
+  for (const { directory, manifest } of others) {
+    const changes = manifest === undefined ? [] : changesToOpen(manifest, next)
+    if (changes.length > 0)
+      throw storageError(
+        `${next.title} would start ${hasBackup ? 'from the backup' : 'empty'}, because its data was stored with other validators or settings. To keep the data, ${changes.join(', and ')}. To start without it, remove ${directory}`,
+      )
   }
 }
 

@@ -75,6 +75,12 @@ function validatorChanges(stored: StoreManifest['validators'], next: StoreManife
   return [...count, ...ids]
 }
 
+/** Whether `next` is the group of `stored` under another key or secret. */
+export function differsInKey(stored: StoreManifest | undefined, next: StoreManifest): boolean {
+  if (stored === undefined || stored.hint === next.hint) return false
+  return stored.name === next.name && stored.machine === next.machine && stored.version === next.version
+}
+
 /** Says why the store of `stored` may hold the data that the group of `next` expects, and how to keep it. */
 export function kinshipOf(stored: StoreManifest | undefined, next: StoreManifest): string | undefined {
   if (stored === undefined)

@@ -78,7 +78,7 @@ it('a group that exists keeps its state, with a warning', async () => {
 })
 
 it.each([true, false])('a restored lineage merges with one that began apart (from the backup: %s)', async (isRestored) => {
-  await using cluster = await simGroup({ ...NEW, resubmit: true })
+  await using cluster = await simGroup({ ...NEW, resubmit: true, quorum: 1 })
   const [one, other] = [await cluster.add({ restore }), await cluster.add(isRestored ? { restore } : {})]
   const heal = cluster.partition(other)
   await cluster.run(Promise.all([one.group.execute('b'), other.group.executeMany(['c', 'd', 'e'])]))
@@ -156,7 +156,7 @@ it.each([
   ['an unrelated group', false, 'a1'],
   ['the group that has made the backup', true, 'bundefined'],
 ])('a restored group meets %s, which has more commands', async (_, isSource, last) => {
-  await using cluster = await simGroup({ ...NEW, storage: 'durable', members: 1, retention: { entries: 8 } })
+  await using cluster = await simGroup({ ...NEW, storage: 'durable', members: 1, quorum: 1, retention: { entries: 8 } })
   const busy = await cluster.settled()
   await cluster.run(busy.group.execute('first'))
   const own = await cluster.run(busy.group.backup())

@@ -46,7 +46,7 @@ describe('handles of one node and their preferences', () => {
   })
 
   it('a member that rejoins keeps its raised preference', { tags: ['slow'] }, async () => {
-    await using world = new GroupWorld('back')
+    await using world = new GroupWorld('back', { quorum: 1 })
     const [a] = (await world.cluster(1)) as [Node]
     const b = await world.node({ preference: 'observer' })
     await world.run(b.group.when.online())

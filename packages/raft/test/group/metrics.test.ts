@@ -74,7 +74,7 @@ describe('metrics of a group', () => {
   })
 
   it('count elections, failed calls, superseded commands and rejoins', { tags: ['slow'] }, async () => {
-    await using world = new GroupWorld('failures')
+    await using world = new GroupWorld('failures', { quorum: 1 })
     const a = await world.run(world.settled(await world.voters(2)))
     const b = world.nodes.find((node) => node !== a) as Node
     await world.run(a.group.transferLeadership(b.id))

@@ -257,7 +257,7 @@ it('a backup hashes its file in small steps', async ({ onTestFinished }) => {
 })
 
 it('a member warns when a merge discards its commands', { tags: ['slow'] }, async () => {
-  await using service = await start(ledger(), { storage: 'memory', replicas: undefined, retention: {} })
+  await using service = await start(ledger(), { storage: 'memory', replicas: undefined, quorum: 1, retention: {} })
   const { cluster } = service
   await cluster.settled()
   cluster.partition(cluster.running[2])

@@ -130,7 +130,7 @@ it.each(['leaves', 'is cut off while all voters restart'])(
 )
 
 it('commands of an upgraded lineage wait until the lineage that absorbs it has their rules', { tags: ['slow'] }, async () => {
-  await using cluster = await simGroup({ machine: SECOND, members: 2, seed: 5, resubmit: true })
+  await using cluster = await simGroup({ machine: SECOND, members: 2, seed: 5, resubmit: true, quorum: 1 })
   const older = await cluster.add({ machine: FIRST })
   const { group } = await cluster.settled()
   for (const text of ['a', 'b', 'c']) await cluster.run(group.execute(text))
@@ -150,7 +150,7 @@ it('commands of an upgraded lineage wait until the lineage that absorbs it has t
 })
 
 it('a member that moves to a lineage with earlier rules holds its new calls too', { tags: ['slow'] }, async () => {
-  await using cluster = await simGroup({ machine: FIRST, seed: 6 })
+  await using cluster = await simGroup({ machine: FIRST, seed: 6, quorum: 1 })
   const { group } = await cluster.settled()
   await cluster.run(group.execute('a'))
   const alone = await cluster.add({ machine: SECOND })

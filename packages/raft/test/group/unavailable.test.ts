@@ -59,7 +59,7 @@ describe('the explanation of an unavailable group', () => {
   })
 
   it('in a minority gives the time without a leader, the missing voters and the time until recovery', async () => {
-    await using world = new GroupWorld('minority')
+    await using world = new GroupWorld('minority', { quorum: 1 })
     const node = await cutOff(world)
     const others = world.nodes.filter((other) => other !== node).sort((a, b) => (a.id < b.id ? -1 : 1))
     const text = new RegExp(

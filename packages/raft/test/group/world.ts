@@ -80,8 +80,14 @@ export class GroupWorld implements AsyncDisposable {
   readonly superseded: Set<string> = new Set()
   readonly #group: SimGroup<Journal>
 
-  constructor(seed: string | number) {
-    this.#group = new SimulatedGroup({ seed, latency: { min: 1, max: 4 }, machine: () => new Journal(), key: groupKey('journal') })
+  constructor(seed: string | number, options: Pick<JoinOptions, 'quorum'> = {}) {
+    this.#group = new SimulatedGroup({
+      seed,
+      latency: { min: 1, max: 4 },
+      machine: () => new Journal(),
+      key: groupKey('journal'),
+      ...options,
+    })
   }
 
   get sim(): SimWorld {

@@ -21,11 +21,11 @@ class Deployment extends SimulatedGroup<Journal> {
     this.warnings = warnings
   }
 
-  /** Starts members together, and waits until they are online. */
+  /** Starts members together, and waits until they know a leader. */
   async start(count: number, options: Options = {}): Promise<Member[]> {
     const members: Member[] = []
     for (let i = 0; i < count; i++) members.push(await this.add(options))
-    await this.run(Promise.all(members.map(({ group }) => group.when.online())))
+    await this.run(Promise.all(members.map(({ group }) => group.when.leaderElected())))
     return members
   }
 

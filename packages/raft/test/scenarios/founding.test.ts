@@ -25,7 +25,7 @@ describe.each([
   { lines: [0, 0] as const, name: 'nothing on either side' },
 ])('two founders that meet after ten seconds: $name', ({ lines, name }) => {
   it('two lineages merge into one, the losing side reports its lost commands, and all states are equal', async () => {
-    await using world = new GroupWorld(`founders ${name}`)
+    await using world = new GroupWorld(`founders ${name}`, { quorum: 1 })
     const pair = await meet(world, lines)
     const before = pair.map(({ group, journal }) => ({ lineage: group.lineage, lines: [...journal.lines] }))
     const after = await world.sameState(pair)
@@ -57,7 +57,7 @@ it('nobody founds before minMembers have come together', async () => {
 })
 
 it('a reluctant member leads only if no other member would', { tags: ['slow'] }, async () => {
-  await using world = new GroupWorld('reluctant')
+  await using world = new GroupWorld('reluctant', { quorum: 1 })
   const nodes = [await world.node({ preference: { reluctant: 5 } }), await world.node(), await world.node()] as const
   const leader = await world.run(world.settled(nodes))
   expect(leader).not.toBe(nodes[0])

@@ -8,7 +8,7 @@ import { Journal } from '../group/world.ts'
 const lines = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, i) => `${prefix} ${i}`)
 
 function start(options: Partial<SimGroupOptions<Journal>>) {
-  return simGroup({ seed: 1, machine: () => new Journal(), consensus: 'fast', resubmit: true, ...options })
+  return simGroup({ seed: 1, machine: () => new Journal(), consensus: 'fast', resubmit: true, quorum: 1, ...options })
 }
 
 it.each(sized([1, 2], [1, 2, 3, 4]))(

@@ -5,7 +5,7 @@ import { Journal } from '../group/world.ts'
 const machine = (): Journal => new Journal()
 
 it('an observer that is closed after the only voter has died first hands the end of the log to a learner', async () => {
-  await using cluster = await simGroup({ seed: 'observer', machine, members: 2, observers: 1, consensus: { maxVoters: 1 } })
+  await using cluster = await simGroup({ seed: 'observer', machine, members: 2, observers: 1, quorum: 1, consensus: { maxVoters: 1 } })
   const leader = await cluster.leader()
   const observer = cluster.members.at(-1)!
   const learner = cluster.members.find((member) => member !== leader && member !== observer)!
@@ -29,7 +29,7 @@ it('the only voter, on disk, gives a reader everything before it leaves', async 
 })
 
 it('a leader stays until the member of a lineage that has yielded to it has its state', async () => {
-  await using cluster = await simGroup({ seed: 'yielded', machine, members: 1, resubmit: true })
+  await using cluster = await simGroup({ seed: 'yielded', machine, members: 1, quorum: 1, resubmit: true })
   const [server] = cluster.members
   const heal = cluster.partition(server!)
   const other = await cluster.add()

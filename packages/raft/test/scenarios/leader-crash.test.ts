@@ -16,7 +16,7 @@ describe.each(sized([2, 3, 4], [2, 3, 4, 5, 7]))('the leader of %i members is ki
     'followers $slow are slow: nothing acknowledged is missing',
     { tags: ['slow'] },
     async ({ slow }) => {
-      await using world = new GroupWorld(`crash ${size} ${slow.join()}`)
+      await using world = new GroupWorld(`crash ${size} ${slow.join()}`, size === 2 ? { quorum: 1 } : {})
       const nodes = await world.voters(size)
       const leader = await world.run(world.settled(nodes))
       const followers = nodes.filter((node) => node !== leader)

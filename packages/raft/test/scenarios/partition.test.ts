@@ -62,7 +62,7 @@ describe('partition 2 | 3, writes on both sides, heal', () => {
     'longer than the recovery timeout, leader in the %s: a history is handed over',
     { tags: ['slow'] },
     async (leads) => {
-      await using world = new GroupWorld(`long partition ${leads}`)
+      await using world = new GroupWorld(`long partition ${leads}`, { quorum: 1 })
       const { leader, majority, minority, heal } = await cutFive(world, leads)
       const { lineage } = leader.group
       await world.run(majority[0]!.group.execute('above'))

@@ -10,7 +10,7 @@ const retention = { entries: 4 }
 const ROUNDS_MS = Array.from({ length: 14 }, (_, i) => 8 * i)
 
 it.each(ROUNDS_MS)('a member that rejoins and loses power %d ms later is never mistaken for its old incarnation', async (ms) => {
-  await using world = new GroupWorld(`rebirth ${ms}`)
+  await using world = new GroupWorld(`rebirth ${ms}`, { quorum: 1 })
   const disk = world.sim.disk('disk')
   const on = (which: SimDisk): LogStore => fileLog('/log', { disk: which.mount({ clock: world.sim.clock, latency: { min: 1, max: 15 } }) })
   const storage = (): LogStore => on(disk)

@@ -7,6 +7,7 @@ async function split(options = {}) {
   const cluster = await simGroup({
     machine: () => new Journal(),
     members: 3,
+    quorum: 1,
     seed: 1,
     storage: 'durable',
     retention: { entries: 8 },

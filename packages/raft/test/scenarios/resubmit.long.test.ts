@@ -33,7 +33,7 @@ async function writeAll(world: GroupWorld, nodes: readonly Node[], prefix: strin
 it.each(sized([1, 2], [1, 2, 3, 4, 5]))(
   'what a child wrote is proposed to its parent, in order and once, though both its members do: seed %i',
   async (seed) => {
-    await using world = new GroupWorld(`resubmit ${seed}`)
+    await using world = new GroupWorld(`resubmit ${seed}`, { quorum: 1 })
     const nodes = await world.voters(5, OPTIONS)
     const leader = await world.run(world.settled(nodes))
     // These are written just before the partition. The minority may hold them without knowing that they are committed,
@@ -53,7 +53,7 @@ it.each(sized([1, 2], [1, 2, 3, 4, 5]))(
 )
 
 it("when two unrelated lineages merge, the loser resubmits more than one proposal's worth, across a leader change", async () => {
-  await using world = new GroupWorld('strangers')
+  await using world = new GroupWorld('strangers', { quorum: 1 })
   const first = await world.voters(3, OPTIONS)
   const [second, meet] = await stranger(world, first, OPTIONS)
   const lost = await writeAll(world, second, 'second', 300)
@@ -73,7 +73,7 @@ it("when two unrelated lineages merge, the loser resubmits more than one proposa
 })
 
 it('without resubmit nothing is proposed again', async () => {
-  await using world = new GroupWorld('silent')
+  await using world = new GroupWorld('silent', { quorum: 1 })
   const first = await world.voters(3)
   const [second, meet] = await stranger(world, first, {})
   await writeAll(world, second, 'second', 3)
@@ -86,7 +86,7 @@ it('without resubmit nothing is proposed again', async () => {
 it.each(sized([1, 2], [1, 2, 3, 4, 5]))(
   'who writes while two histories become one is not disturbed: each line is there once, in the order of its writer: seed %i',
   async (seed) => {
-    await using world = new GroupWorld(`writers ${seed}`)
+    await using world = new GroupWorld(`writers ${seed}`, { quorum: 1 })
     const first = await world.voters(3, OPTIONS)
     const [second, meet] = await stranger(world, first, OPTIONS)
     const isOne = (): boolean => [first, second].some((side) => side.every(({ told }) => told.some(({ type }) => type === 'superseded')))

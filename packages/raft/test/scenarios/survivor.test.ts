@@ -20,7 +20,7 @@ async function start(options = {}) {
     replicas: 3,
     ...options,
   }
-  const cluster = await simGroup({ ...common, endpoint })
+  const cluster = await simGroup({ ...common, ...(common.replicas === undefined && { quorum: 1 }), endpoint })
   onTestFinished(() => cluster[Symbol.asyncDispose]())
   const write = async ({ group }, word, count) => {
     for (let i = 0; i < count; i++) await cluster.run(group.execute(word))

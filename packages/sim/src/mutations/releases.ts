@@ -4,9 +4,9 @@ import type { Fault } from './mutation.ts'
 export const RELEASES_FAULTS: readonly Fault[] = [
   {
     name: 'unopened-collection-blocks-readiness',
-    file: 'raft/src/driver/member/member.ts',
-    find: 'return this.readiness.awaitsOutsiders &&',
-    replacement: 'return false &&',
+    file: 'raft/src/driver/member/excuse.ts',
+    find: 'if (!readiness.awaitsOutsiders ||',
+    replacement: 'if (true ||',
     invariant: 'rollouts-finish',
     seed: 1,
   },
@@ -97,7 +97,7 @@ export const FLEET_FAULTS: readonly Fault[] = [
   {
     name: 'strangers-overwrite-the-disks',
     file: 'raft/src/logic/lineage/disks.ts',
-    find: 'if (options.replicas === undefined || former',
+    find: 'if (!prefersDisks(s) || former',
     replacement: 'if (true || former',
     invariant: 'writes-stay',
     seed: 312,
@@ -129,8 +129,8 @@ export const FLEET_FAULTS: readonly Fault[] = [
   {
     name: 'minority-of-pods-recovers',
     file: 'raft/src/logic/lineage/recovery-timing.ts',
-    find: 'if (recovery.isForced || now - (recovery.since',
-    replacement: 'if (true || now - (recovery.since',
+    find: 'return now - (recovery.since',
+    replacement: 'return true || now - (recovery.since',
     invariant: 'minority-waits',
     seed: 432,
   },
@@ -171,8 +171,8 @@ export const FLEET_FAULTS: readonly Fault[] = [
   {
     name: 'other-stores-are-ignored',
     file: 'raft/src/storage/inventory.ts',
-    find: 'if (own === undefined) this.#check(',
-    replacement: 'if (false) this.#check(',
+    find: 'const others = own === undefined ?',
+    replacement: 'const others = false ?',
     invariant: 'never-empty',
     seed: 314,
     from: 306,
@@ -248,5 +248,13 @@ export const FLEET_FAULTS: readonly Fault[] = [
     invariant: 'renewals-interrupt-nothing',
     seed: 900,
     from: 900,
+  },
+  {
+    name: 'excused-members-read-old-states',
+    file: 'raft/src/driver/member/excuse.ts',
+    find: 'if (!this.#wasExcused ||',
+    replacement: 'if (true ||',
+    invariant: 'ready-reads-are-current',
+    seed: 30033,
   },
 ]

@@ -132,6 +132,8 @@ export class OperationsCluster {
       label: name,
       address: machine.address,
       secretKey: secretKey(`operations ${plan.seed} ${machine.name}`),
+      // These plans are about forks and merges. `defaults/` plays the default options.
+      quorum: 1,
       logger: { ...logger, warn },
       metrics: run.gathering.metrics(),
       discovery: { bootstrap: others.flatMap((other) => other.network.local.addresses) },

@@ -137,7 +137,7 @@ export class PodPlatform {
     const disk = hasDataDir ? pod.volume.mount(endpoint.clock) : undefined
     const network = await networkOn(endpoint, {
       discovery: { bootstrap: [...this.processes, ...this.clients].flatMap((other) => other.network.local.addresses) },
-      existing: pod.isJoinOnly,
+      ...(pod.isJoinOnly && { existing: true }),
       ...(hasReplicas ? { replicas: run.plan.service.replicas } : { quorum: run.majority }),
       ...(disk && { groups: { storage: (id: string) => fileLog(`/data/${id}`, { disk, ...(hasScanner && { segmentBytes: 4_096 }) }) } }),
     })

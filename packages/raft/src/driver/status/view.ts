@@ -24,6 +24,8 @@ interface ViewSource {
 /** The observable state of a member's group, shared by all its handles. */
 export class MemberView {
   readonly leader: WatchSource<PeerId | undefined> = createWatch<PeerId | undefined>(undefined)
+  /** Whether a leader is known, and this member has caught up with it. */
+  readonly online: WatchSource<boolean> = createWatch(false)
   readonly role: WatchSource<Role> = createWatch<Role>('follower')
   readonly committed: WatchSource<Index> = createWatch(0)
   readonly position: WatchSource<Cursor> = createWatch<Cursor>({ term: 0, index: 0 })
@@ -36,6 +38,8 @@ export class MemberView {
   readonly #unreachable = new UnreachableMembers()
   readonly #clock: Clock
   #leaderLostAt: number
+  /** Always false on a client, which has nothing to catch up with. */
+  #isBehind = false
   #onlyVoters: Configuration | undefined
 
   constructor(clock: Clock) {
@@ -52,6 +56,12 @@ export class MemberView {
   leaderChanged(leader: PeerId | undefined): void {
     if (this.leader.value !== undefined) this.#leaderLostAt = this.#clock.monotonic()
     this.leader.set(leader)
+    this.online.set(leader !== undefined && !this.#isBehind)
+  }
+
+  setBehind(isBehind: boolean): void {
+    this.#isBehind = isBehind
+    this.online.set(this.leader.value !== undefined && !isBehind)
   }
 
   /** Updates `members` and `bonds` from the current configuration and bonds. */
@@ -88,7 +98,7 @@ export class MemberView {
 
   /** Closes all watches with `error`, and ends the event streams. */
   close(error: Error): void {
-    for (const watch of [this.leader, this.role, this.committed, this.position, this.members, this.bonds]) watch.close(error)
+    for (const watch of [this.leader, this.online, this.role, this.committed, this.position, this.members, this.bonds]) watch.close(error)
     this.events.close()
   }
 }

@@ -43,8 +43,8 @@ const CONTACT_MS = 10_000
  * Advances the bootstrap of a member without a lineage: it waits, asks its peers for consent, then creates a lineage.
  */
 export function tickBootstrap(s: State): void {
-  // When the refusals end, the member needs as much time to meet those nodes as after joining.
-  if (isShutOut(s)) s.bootstrap.startedAt = s.now
+  // When the refusals or the silence end, the member needs as much time to meet those nodes as after joining.
+  if (isShutOut(s) || s.bootstrap.signOfData !== undefined) s.bootstrap.startedAt = s.now
   if (isBootstrapBlocked(s)) return
   const { ask } = s.bootstrap
   if (ask !== undefined) return concludeBootstrap(s, s.now - ask.at >= s.options.timing.electionTimeout && !hasJustJoined(s))
@@ -90,7 +90,7 @@ function isBootstrapBlocked(s: State): boolean {
   const { bootstrap, options } = s
   if (s.lineage !== undefined || s.closing !== undefined || options.preference === 'observer' || options.existing === true) return true
   const { granted, restoring } = bootstrap
-  if (restoring !== undefined || isShutOut(s)) return true
+  if (restoring !== undefined || isShutOut(s) || bootstrap.signOfData !== undefined) return true
   if (granted === undefined) return false
   if (s.now - granted.at < GRANT_TIMEOUT * options.timing.electionTimeout && s.peers.has(granted.peerId)) return true
   bootstrap.granted = undefined
@@ -195,7 +195,9 @@ export function onBootstrapRequest(s: State, peer: Peer, m: BootstrapRequest): v
 function mayGrant(s: State, peer: Peer): boolean {
   if (s.lineage !== undefined || s.closing !== undefined || s.options.preference === 'observer' || insists(s, peer)) return false
   if (s.options.existing === true || s.bootstrap.restoring !== undefined) return false
-  if (ownRank(s).hasBackup && !rankOf(peer).hasBackup) return false
+  const { signOfData } = s.bootstrap
+  if (signOfData?.type === 'refused') return false
+  if ((ownRank(s).hasBackup || signOfData?.type === 'other-key') && !rankOf(peer).hasBackup) return false
   const { granted, ask } = s.bootstrap
   const rival = granted === undefined ? undefined : s.peers.get(granted.peerId)
   if (rival !== undefined && rival !== peer && !precedes(rankOf(peer), rankOf(rival))) return false

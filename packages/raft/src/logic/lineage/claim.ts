@@ -5,7 +5,7 @@
 import type { State } from '../state.ts'
 import type { LineageId } from '../types.ts'
 import type { LineageSummary } from './lineage.ts'
-import { discardsCommands, hasBackupUnknownTo, hasGivenUp } from './origin.ts'
+import { discardsCommands, hasBackupUnknownTo, hasGivenUp, prefersDisks } from './origin.ts'
 import { prevails } from './precedence.ts'
 import type { Posture } from './state.ts'
 import { lineageSummaryOf } from './summary.ts'
@@ -31,7 +31,7 @@ function postureOf(s: State, own: LineageSummary, other: LineageSummary): Postur
   // An unrelated lineage in memory would survive once it has pruned its log, and the stored state would be dropped.
   const isStranger = !other.durable && !own.ancestors.includes(other.id) && !other.ancestors.includes(own.id)
   const wouldLoseData = own.durable && own.commands > 0 && holdings?.resubmits === false
-  return options.replicas !== undefined && isStranger && wouldLoseData ? 'withholds' : 'plain'
+  return prefersDisks(s) && isStranger && wouldLoseData ? 'withholds' : 'plain'
 }
 
 /** Whether `a` would continue if its leader and that of `b` negotiated a merge. Neither summary may be shaped. */

@@ -54,6 +54,10 @@ const KEEPS_THE_GROUP = "To keep the serving members' data, stop %s and move its
 const KEEPS_THE_LONER =
   'To keep the data of %s, stop the serving members, move their data directories away, and start them with existing (MOSAIK_EXISTING)'
 
+function whyApart(s: Readonly<State>): string {
+  return discardsCommands(s) ? 'which would win a merge but has no leader' : 'which has no past in common with the running one'
+}
+
 function explainChoice(loner: string): string {
   return `${KEEPS_THE_GROUP}. ${KEEPS_THE_LONER}`.replaceAll('%s', loner)
 }
@@ -67,7 +71,7 @@ export function explainRefusedLineage(s: Readonly<State>): string | undefined {
   }
   if (serving.length === 0) return undefined
   const commands = s.log.commandsUpTo(s.log.lastIndex)
-  return `this member keeps its Raft log (lineage) with ${commands} commands, which would win a merge but has no leader, and does not join ${serving.join(', ')}, which serve other data. ${explainChoice('this member')}`
+  return `this member keeps its Raft log (lineage) with ${commands} commands, ${whyApart(s)}, and does not join ${serving.join(', ')}, which serve other data. ${explainChoice('this member')}`
 }
 
 /** Says which members wait with other data beside this lineage, if any do. */
@@ -76,5 +80,5 @@ export function explainMembersApart(s: Readonly<State>): string | undefined {
   const peer = s.peers.values().find((each) => isStandingApart(s, each))
   if (peer === undefined) return undefined
   const commands = peer.introduction?.contents?.commands
-  return `the member ${peer.id.peerId} has another Raft log (lineage) with ${commands} commands, which would win a merge but has no leader. It stays unready, and this group continues without its data. ${explainChoice('that member')}`
+  return `the member ${peer.id.peerId} has another Raft log (lineage) with ${commands} commands, ${whyApart(s)}. It stays unready, and this group continues without its data. ${explainChoice('that member')}`
 }

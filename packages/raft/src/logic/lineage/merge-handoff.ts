@@ -12,6 +12,7 @@ import { discardsCommands } from './origin.ts'
 import { needsRecovery } from './recovery-timing.ts'
 import { setRefused } from './refusals.ts'
 import { onRejoinOffer, outweighsOffer } from './rejoin.ts'
+import { writesOf } from './strangers.ts'
 import { contentsOf } from './summary.ts'
 
 /**
@@ -88,7 +89,7 @@ export function onStateRequest(s: State, peer: Peer): void {
 function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   const isLed = s.leading !== undefined || (s.leader !== undefined && s.now - s.lastContactAt < s.options.timing.electionTimeout)
   if (!isLed || s.log.termAt(s.commit) !== s.term) return
-  const contents = discardsCommands(s) ? contentsOf(s) : undefined
+  const contents = discardsCommands(s) ? contentsOf(s) : writesOf(s)
   const outline = { line: s.log.binding.line, terms: s.log.termsUpTo(s.log.lastIndex) }
   s.out.send(peer.id.peerId, { type: 'state-offer', ...outline, snapshot, ...(contents && { contents }) }, 'log')
 }

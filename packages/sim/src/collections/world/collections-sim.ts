@@ -288,7 +288,7 @@ export class CollectionsSim extends MembersSim<CollectionRun, CollectionProbe> {
   }
 
   enter(proc: MemberProcess): { close(): Promise<void> } {
-    const groups = createGroups(proc.discovery)
+    const groups = createGroups(proc.discovery, { quorum: 1 })
     let opening: CollectionRun
     const collections = createCollections(watched(groups, () => opening))
     for (const plan of this.plan.groups) {

@@ -90,7 +90,7 @@ export class CoordinationCluster {
       ? world.restart((this.members[place] as CoordinationMember).endpoint)
       : world.endpoint('coordination', { ...this.#drawClock(place), logger: this.#logger(`n${place}`) }))
     const bootstrap = this.members.flatMap((other, i) => (i === place ? [] : other.endpoint.addresses))
-    const network = await networkOn(endpoint, { discovery: { bootstrap } })
+    const network = await networkOn(endpoint, { discovery: { bootstrap }, quorum: 1 })
     checkDerivedState(run, name, network)
     const wantsCopy = plan.clients[place - plan.voters - plan.observers]
     const [isClient, hasCopy] = [wantsCopy !== undefined, wantsCopy !== false || this.#workload.needsCopy === true]

@@ -166,7 +166,7 @@ export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
   enter(proc: MemberProcess): Groups {
     if (proc.machine.plan.client !== undefined) this.lostReplicas.watch(proc.endpoint)
     const reject = this.badDays?.stuckEntry?.reject
-    const groups = createGroups(proc.discovery, reject === undefined ? {} : { reject })
+    const groups = createGroups(proc.discovery, { quorum: 1, ...(reject !== undefined && { reject }) })
     for (const plan of this.plan.groups) this.#join(groups, proc, plan)
     return groups
   }
