@@ -83,6 +83,14 @@ export function hasFirewalls(seed: string): boolean {
   return Number(seed) >= FIRST_FIREWALL_SEED && (Number(seed) - FIRST_FIREWALL_SEED) % 250 < 50
 }
 
+/** The first seed of `operations` with default options, and of `releases` with full restarts. Tests and mutations have recorded lower ones. */
+const FIRST_START_SEED = 30_001
+
+/** Whether a seed of those worlds plays that scenario, in place of its world's others. 100 consecutive seeds of every 500 do. */
+export function isOfStarts(seed: string): boolean {
+  return Number(seed) >= FIRST_START_SEED && (Number(seed) - FIRST_START_SEED) % 500 < 100
+}
+
 /** Opens a collection for writing. In a database, `copy: false` gives a handle whose synchronous reads throw. */
 export type Opener = <W>(definition: Definition<unknown, W>, options?: { readonly copy: boolean }) => W
 

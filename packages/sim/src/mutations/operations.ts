@@ -287,4 +287,20 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     invariant: 'nothing-lost',
     seed: 53,
   },
+  {
+    name: 'unsized-minority-continues',
+    file: 'raft/src/logic/lineage/replacements.ts',
+    find: 'if (silent.length === 0) return 1',
+    replacement: 'if (true) return 1',
+    invariant: 'one-holder',
+    seed: 30010,
+  },
+  {
+    name: 'silence-ends-in-an-empty-start',
+    file: 'raft/src/logic/lineage/bootstrap.ts',
+    find: 'if (isShutOut(s) || s.bootstrap.signOfData !== undefined) s.bootstrap.startedAt',
+    replacement: 'if (isShutOut(s)) s.bootstrap.startedAt',
+    invariant: 'one-holder',
+    seed: 30036,
+  },
 ]

@@ -1,5 +1,7 @@
+import { isOfStarts } from '../form.ts'
 import type { SeedOutcome, RunOptions } from '../outcome.ts'
 import { OperationsCluster } from './cluster.ts'
+import { runDefaultsSeed } from './defaults/platform.ts'
 import { Load } from './load.ts'
 import { Operator } from './operator.ts'
 import { describePlan, drawOperationsPlan } from './plan.ts'
@@ -14,6 +16,7 @@ const OBSERVE_MS = 100
  * start.
  */
 export async function runOperationsSeed(seed: string, options: RunOptions = {}): Promise<SeedOutcome> {
+  if (isOfStarts(seed)) return runDefaultsSeed(seed, options)
   const drawn = drawOperationsPlan(seed, options.nodes)
   const scenario = options.nodes === undefined ? scenarioOf(seed) : undefined
   const run = new OperationsRun(scenario === undefined ? drawn : planOf(scenario, drawn), options)

@@ -1,3 +1,4 @@
+import { isOfStarts } from '../form.ts'
 import { describePlan } from '../operations/plan.ts'
 import type { RunOptions, SeedOutcome } from '../outcome.ts'
 import { isOfChanges } from './changes/run.ts'
@@ -10,10 +11,12 @@ import { isOfIssuers } from './issuers/run.ts'
 import { ReleaseOperator } from './operator.ts'
 import { drawReleasesPlan } from './plan.ts'
 import { PodPlatform } from './platform.ts'
+import { runRestartsSeed } from './restarts.ts'
 import { ReleasesRun } from './run.ts'
 
 /** Runs the simulation of a service on a platform for one seed. `nodes` is the number of replicas. */
 export async function runReleasesSeed(seed: string, options: RunOptions = {}): Promise<SeedOutcome> {
+  if (isOfStarts(seed)) return runRestartsSeed(seed, options)
   if (isOfIssuers(seed)) return runIssuersSeed(seed, options)
   if (isOfDistances(seed)) return runDistancesSeed(seed, options)
   if (isFleet(seed)) return runFleetSeed(seed, options)

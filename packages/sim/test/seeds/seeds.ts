@@ -22,7 +22,7 @@ const REGRESSIONS: Partial<Record<WorldName, number[]>> = {
   locks: [5243],
   topic: [5001, 7153],
   functions: [456],
-  operations: [1034, 1318, 2783, 2893, 3491, 4788, 5582, 6506],
+  operations: [1034, 1318, 2783, 2893, 3491, 4788, 5582, 6506, 30036],
   releases: [108, 115, 120, 182, 316, 702, 825, 5003, 6030, 7159],
 }
 /** A seed of each scenario that the others lack. The campaign plays the seeds of the mutations instead. */
@@ -56,12 +56,13 @@ const SITUATIONS: Partial<Record<WorldName, Record<string, string[]>>> = {
   jobs: { 2083: ['jobs that ran in two lineages'], 3179: ['merges'], 7024: ['blocking handlers'] },
   database: { 5259: ['forks'], 7586: ['pauses', 'merges'] },
   topic: { 5001: ['clients with copies', 'clients without copies'], 7153: ['merges', 'killed leaders'] },
-  operations: { 2893: ['closes during a merge'] },
+  operations: { 2893: ['closes during a merge'], 30010: ['sides that have waited'], 30036: ['firewalled pods'] },
   releases: {
     108: ['restarts by the liveness probe'],
     306: ['new keys', 'upgrades of the rules'],
     900: ['bad renewals'],
     5003: ['clients with copies', 'clients without copies'],
+    30033: ['reads that threw'],
   },
 }
 /** The seeds of the fixed scenarios of `operations`. */
