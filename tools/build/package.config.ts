@@ -3,7 +3,7 @@ import { defineConfig } from 'rolldown'
 import { dts } from 'rolldown-plugin-dts'
 import license from 'rollup-plugin-license'
 import { withNotices } from './notices.ts'
-import { alias, deprecations, lean, portable } from './portable-build.ts'
+import { alias, lean, portable } from './portable-build.ts'
 
 interface Manifest {
   readonly exports: Readonly<Record<string, string | { readonly '@mosaik/source': string; readonly default: string }>>
@@ -29,5 +29,5 @@ const output = { dir: 'dist', chunkFileNames: 'chunks/[name]-[hash].js' }
  */
 export default defineConfig([
   { ...portable, input, external, plugins, resolve: { alias }, output: { ...output, ...lean, cleanDir: true } },
-  { input, external, output, plugins: [dts({ generator: 'oxc', dtsOnly: true }), deprecations] },
+  { input, external, output, plugins: [dts({ generator: 'oxc', dtsOnly: true })] },
 ])
