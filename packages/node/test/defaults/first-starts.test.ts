@@ -1,6 +1,6 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest'
-import { defineMap, groupKey } from '../../src/index.ts'
+import { defineLocks, defineMap, groupKey } from '../../src/index.ts'
 import { ledgerOf, ordersOf, outcome, story } from './pods.ts'
 
 const NOBODY = '/ip4/10.0.0.9/udp/4000/quic-v1'
@@ -148,6 +148,7 @@ describe('nodes that a running service refuses', () => {
 
 const wages = (secret, version?) => (node) => node.collections.writer(defineMap('wages', undefined, { secret, version }))
 const payroll = (secret) => (node) => node.database('payroll', secret === undefined ? {} : { secret }).writer(defineMap('wages'))
+const turns = (secret) => (node) => node.collections.writer(defineLocks('turns', { secret }))
 const books = (key, options?, machine?) => (node) => ledgerOf(node, { key: groupKey(key), ...options }, machine)
 const write = (handle) => (handle.execute ? handle.execute('paid') : handle.set('ann', 100))
 
@@ -184,6 +185,8 @@ describe('beside a store with another key', () => {
     ['another name', books('key'), books('new key', { name: 'journal' })],
     ['existing: false', books('key'), books('new key', { existing: false })],
     ['a first start without a write', Object.assign(books('kye'), { isIdle: true }), books('key')],
+    ['a database without a write', Object.assign(payroll('kye'), { isIdle: true }), payroll('key')],
+    ['Locks without a write', Object.assign(turns('kye'), { isIdle: true }), Object.assign(turns('key'), { isIdle: true })],
     ['a first start that has failed', books('kye', { replicas: 3 }), books('key')],
     ['a store that is opened earlier', books('key'), async (node) => (await opened(books('key')(node)).close(), books('new key')(node))],
     ['a store that is opened later', books('key'), async (node) => [books('new key')(node), await pause(node), books('key')(node)][0]],

@@ -79,7 +79,7 @@ it.each([(id) => `/var/${id}/log`, (id) => `logs/a-${id.slice(0, 8)}.raft`])(
 )
 
 it.each([
-  [/another secret.*backup.*restore/, database(), database({ secret: 'b', existing: false })],
+  [/another secret.*backup.*restore/, database(), database({ secret: 'b' })],
   [/another secret/, collection({ secret: 'a' }), collection()],
   [/another secret or key/, own(), own({ key: groupKey('b') })],
   [/another version.*rulesVersion/, own({ machine: { version: 1 } }), own({ machine: { version: 2 } })],

@@ -27,6 +27,8 @@ interface Opening extends OpenOptions {
   readonly hasBackup: boolean
   /** Whether a store of the same name with another key keeps the group from starting. */
   readonly mayHaveWrongKey: boolean
+  /** Whether an encoded command of the group's machine comes from the program. */
+  readonly isWrite: (payload: Uint8Array) => boolean
 }
 
 interface FoundStore {
@@ -78,7 +80,7 @@ export class StoreInventory {
     refuseChangedSettings(manifest, others, options)
     const opened = await store.open(options)
     // A start with the wrong key leaves an empty store behind, so each later start must look again.
-    if (options.mayHaveWrongKey && store.last.index === 0) await this.#findOtherKeys(store, manifest, layout)
+    if (options.mayHaveWrongKey && store.last.index === 0) await this.#findOtherKeys(store, manifest, layout, options)
     // The member itself says why it does not start beside a store with another key.
     const ignored = others.filter((other) => this.#otherKeys.get(store)?.includes(other.directory) !== true)
     this.#warnOfKin(manifest, ignored, options)
@@ -96,13 +98,13 @@ export class StoreInventory {
   }
 
   /** Closes `store` if it rejects, as a failed `open` must. */
-  async #findOtherKeys(store: LogStore, manifest: StoreManifest, layout: Layout): Promise<void> {
+  async #findOtherKeys(store: LogStore, manifest: StoreManifest, layout: Layout, { isWrite }: Opening): Promise<void> {
     const others = await this.unopened(layout).catch((error: unknown) => store.close().then(() => Promise.reject(error as Error)))
     const directories: string[] = []
     for (const { directory, manifest: stored } of others) {
       const key = keyOf(directory)
       if (!differsInKey(stored, manifest) || this.#opened.has(key)) continue
-      if (!this.#isEmpty.has(key)) this.#isEmpty.set(key, isEmptyStore(layout.disk, directory))
+      if (!this.#isEmpty.has(key)) this.#isEmpty.set(key, isEmptyStore(layout.disk, directory, isWrite))
       if (!(await this.#isEmpty.get(key))) directories.push(directory)
     }
     this.#otherKeys.set(store, directories)
