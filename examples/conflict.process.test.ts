@@ -102,6 +102,11 @@ it(
     const since = ['eve', ...lost].map((name) => start(name))
     const orders = ['hat', ...Array.from({ length: 40 }, (_, i) => `cap${i}`)]
     for (const item of orders.slice(1)) await order(since[0], item)
+    for (const [i, name] of sized([], ['eve', ...lost]).entries()) {
+      await stop(since[i])
+      await order((since[i] = start(name)), `rolled${i}`)
+      orders.push(`rolled${i}`)
+    }
     await kill(...since)
 
     const restored = lost.map((name) => start(`${name}-snapshot`))
@@ -116,13 +121,17 @@ it(
 
     // The first test has a recovery too, so only the campaign pays for these processes.
     if (sized(false, true)) {
+      expect(await mosaik(`backup ${path('shop.gz')} --exclude sql`).ended).toBe(0)
       await stop(...restored)
       restored.push(...['joe', 'kim'].map((name) => start(name, { MOSAIK_EXISTING: 'true' })))
       await restored.at(-1).first(/sql waits: /)
       expect(await Promise.all(['sql', 'shop'].map((group) => mosaik(`group ${group} recover`).ended))).toEqual([0, 0])
       await urlOf(eve)
-      expect(await mosaik(`sql --format csv "SELECT group_concat(item, ' ') FROM orders"`).first(/^hat.*/m)).toBe(orders.join(' '))
+      const items = () => mosaik(`sql --format csv "SELECT group_concat(item, ' ') FROM orders"`).first(/^hat.*/m)
+      expect(await items()).toBe(orders.join(' '))
       expect(await rescue('ann-snapshot')).toEqual(['hat', 'scarf'])
+      expect(await mosaik(`sql --write "INSERT INTO orders (item) VALUES ('scarf') RETURNING id"`).ended).toBe(0)
+      expect(await items()).toBe([...orders, 'scarf'].join(' '))
     }
     await kill(eve, ...restored)
   },

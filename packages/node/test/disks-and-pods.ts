@@ -10,10 +10,10 @@ export const PODS = ['pod-0', 'pod-1', 'pod-2', 'pod-3'] as const
 export class DisksAndPods<Handles> implements AsyncDisposable {
   readonly world: SimWorld
   readonly warnings: string[] = []
-  readonly #open: (node: Network) => Handles
+  readonly #open: (node: Network, name: string) => Handles
   readonly #running = new Map<string, { readonly node: Network; readonly handles: Handles }>()
 
-  constructor(seed: string, open: (node: Network) => Handles) {
+  constructor(seed: string, open: (node: Network, name: string) => Handles) {
     this.world = simWorld({ seed, latency: { min: 0.2, max: 1 } })
     this.#open = open
   }
@@ -33,7 +33,7 @@ export class DisksAndPods<Handles> implements AsyncDisposable {
   /** Starts processes, which know the addresses of all others. Does not wait until they are ready. */
   async launch(
     names: readonly string[],
-    options: Pick<NetworkOptions, 'existing' | 'replicas' | 'zone' | 'memoryLimit'> = { replicas: 3 },
+    options: Pick<NetworkOptions, 'client' | 'existing' | 'replicas' | 'zone' | 'memoryLimit'> = { replicas: 3 },
   ): Promise<void> {
     const { world } = this
     for (const name of names) {
@@ -52,7 +52,7 @@ export class DisksAndPods<Handles> implements AsyncDisposable {
           ...(disk && { groups: { storage: (id: string) => fileLog(`/data/${id}`, { disk }) } }),
         }),
       )
-      this.#running.set(name, { node, handles: this.#open(node) })
+      this.#running.set(name, { node, handles: this.#open(node, name) })
     }
   }
 

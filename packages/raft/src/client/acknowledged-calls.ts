@@ -5,11 +5,14 @@ import type { Index, LineageId, Term } from '../logic/types.ts'
 /** Size of the calls that a client remembers, as `sizeOfCall` counts it. */
 const MAX_BYTES = 1024 * 1024
 
-interface AcknowledgedCall {
+interface CommittedEntry {
   readonly lineage: LineageId | null
   readonly index: Index
-  /** A term by which the call was committed. */
+  /** A term by which the entry was committed. */
   readonly term: Term
+}
+
+interface AcknowledgedCall extends CommittedEntry {
   readonly payloads: readonly Uint8Array[]
 }
 
@@ -44,9 +47,13 @@ export class AcknowledgedCalls {
   }
 }
 
-/** The leader that wrote the last inherited entry had all that was committed by its term (leader completeness). */
 function includes(status: ReplicaStatus, call: AcknowledgedCall): boolean {
-  const inherits = ([parent, index, term, shared]: Fork): boolean =>
-    parent === call.lineage && call.index <= (call.term <= term ? index : shared)
-  return call.lineage === status.lineage || (status.forks ?? []).some(inherits)
+  return call.lineage === status.lineage || hasInherited(status, call)
+}
+
+/** The leader that wrote the last inherited entry had all that was committed by its term (leader completeness). */
+export function hasInherited({ forks = [] }: ReplicaStatus, entry: CommittedEntry): boolean {
+  return forks.some(
+    ([parent, index, term, shared]: Fork) => parent === entry.lineage && entry.index <= (entry.term <= term ? index : shared),
+  )
 }

@@ -178,6 +178,12 @@ export class ClientCalls {
     this.#isRetiring = this.#session !== undefined
   }
 
+  /** Continues in a new session at once. The calls that an earlier link has sent reject with `ERR_UNKNOWN`. */
+  abandonSession(): void {
+    if (this.#session !== undefined)
+      this.#onExpired(this.#session, 'the group continues in a Raft log that lacks entries which this client has seen')
+  }
+
   linkEnded(): void {
     for (const call of this.#numbered.values()) call.isDoubtful = true
     this.abandoned.linkEnded()
@@ -218,15 +224,11 @@ export class ClientCalls {
   }
 
   /** This link has reported every outcome before the expiry. So a call that was sent only here was not applied, and never will be. */
-  #onExpired(session: string): void {
+  #onExpired(session: string, why: string = "this client's session has expired"): void {
     if (session !== this.#session) return
     for (const call of this.#numbered.values()) {
       const { commands, isDoubtful } = call
-      if (isDoubtful)
-        this.#reject(
-          call,
-          new MosaikError('ERR_UNKNOWN', "a command may or may not have been applied: this client's session has expired", { commands }),
-        )
+      if (isDoubtful) this.#reject(call, new MosaikError('ERR_UNKNOWN', `a command may or may not have been applied: ${why}`, { commands }))
       else Object.assign(call, { number: 0, sent: false })
     }
     this.#numbered.clear()

@@ -96,6 +96,8 @@ export type Effect =
       readonly isAlone?: boolean
       readonly isSound?: true
     }
+  /** A peer has reported another log hash at a committed index, for the first time on its bond. */
+  | { readonly type: 'logs-differ'; readonly peerId: PeerId; readonly index: Index }
   /** This member has made its log a lineage of its own, because the group contradicts its committed entries. */
   | { readonly type: 'stood-apart'; readonly reason: string }
   /** The leader appends no `upgrade` entry. `older` is the member that would stop at it, if that is the reason. */

@@ -1,5 +1,5 @@
 import { assert } from '@mosaik/core/internal'
-import { type Configuration, NO_VOTERS } from './configuration.ts'
+import { type Configuration, countDurable, NO_VOTERS } from './configuration.ts'
 import {
   commandsIn,
   entryCountOf,
@@ -15,6 +15,7 @@ import {
 } from './entry.ts'
 import { type Binding, bindingAfter, bindingOf, UNBOUND } from './lineage/binding.ts'
 import { hashAfter, hashAfterCommand } from './snapshot/log-hash.ts'
+import { PrunedHashes } from './snapshot/pruned-hashes.ts'
 import type { SnapshotMeta } from './snapshot/snapshot-meta.ts'
 import type { Cursor, Index, Term } from './types.ts'
 
@@ -53,6 +54,8 @@ export class Log {
    */
   #entries: Span[] = []
   #hashes: number[] = []
+  /** The hashes before the base. Only a group with voters on disk keeps them, since only volumes can be restored. */
+  #prunedHashes: PrunedHashes | undefined
   #sizes: number[] = []
   #commands: number[] = []
   #bytesBelow = 0
@@ -138,6 +141,18 @@ export class Log {
     return at === -1 ? this.#base.hash : this.#hashes[at]
   }
 
+  /** Like `hashAt`, but also for the latest entries that this process has pruned. */
+  knownHashAt(index: Index): number | undefined {
+    return index < this.#base.index ? this.#prunedHashes?.back(this.#base.index - index) : this.hashAt(index)
+  }
+
+  /** Whether the log is known never to have had an entry. The term and the running hash each count if both sides know them. */
+  lacks({ index, term }: Cursor, hash?: number): boolean {
+    if (index > this.lastIndex) return true
+    const ownTerm = this.#terms.findLast((first) => first.index <= index)?.term ?? term
+    return ownTerm !== term || (hash !== undefined && (this.knownHashAt(index) ?? hash) !== hash)
+  }
+
   /** Returns the number of commands in the lineage up to and including `index`. */
   commandsUpTo(index: Index): number {
     const at = index - this.#base.index - 1
@@ -218,6 +233,9 @@ export class Log {
     if (count <= 0) return
     const base = this.describe(index)
     this.#bytesBelow = this.#bytesUpTo(index)
+    if (countDurable(this.configuration) > 0) this.#prunedHashes ??= new PrunedHashes()
+    if (this.#prunedHashes !== undefined)
+      for (let at = this.#base.index; at < index; at++) this.#prunedHashes.push(this.hashAt(at) as number)
     this.#base = base
     this.#entries.splice(0, count)
     this.#hashes.splice(0, count)
@@ -235,6 +253,7 @@ export class Log {
     this.#base = { index, term, hash, commands, configuration, configurationIndex }
     this.#entries = []
     this.#hashes = []
+    this.#prunedHashes = undefined
     this.#sizes = []
     this.#commands = []
     this.#bytesBelow = 0

@@ -19,6 +19,7 @@ import { startReplication } from './replication/replication.ts'
 import { randomizeElectionTimeout } from './election/election-timeout.ts'
 import { becomeFollower, startFastElection } from './role.ts'
 import { noteDeparted } from './rules.ts'
+import { presentCommit } from './snapshot/divergence.ts'
 import type { State } from './state.ts'
 import type { MemberId } from './types.ts'
 
@@ -33,6 +34,7 @@ export function onBondUp(s: State, member: MemberId): void {
   // with the previous connection.
   if (s.recovery.ask?.asked.includes(member.peerId) === true) s.recovery.ask = undefined
   if (voter !== undefined && voter.incarnation !== member.incarnation) noteAbsences(s)
+  presentCommit(s, peer) // before the hello, to which a leader responds with entries or a snapshot
   sendHello(s, member.peerId)
   if (s.absences.size > 0) sendAbsences(s, member.peerId)
   if (s.closing !== undefined) announceDeparture(s, member.peerId)

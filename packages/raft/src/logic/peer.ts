@@ -50,6 +50,10 @@ export class Peer {
   readonly isReturning: boolean
   /** This member's commit index when the bond was established. The peer has sent all its `hello` messages since. */
   commitAtBond: Index = 0
+  /** The highest committed index at which the peer has reported this member's log hash. */
+  agreedIndex: Index = 0
+  /** A committed index at which the peer has reported another log hash, with this member's hash there. */
+  difference: { readonly index: Index; readonly own: number } | undefined
   /** When the peer last sent a message as a member of this lineage. */
   lastContactAt: number
   /** The last beat of the bond that has stood in for a heartbeat: its send time as `State.uptime`, and when it was acknowledged. */

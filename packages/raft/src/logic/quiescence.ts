@@ -65,15 +65,16 @@ export function tryQuiesce(s: State): void {
  */
 export function canQuiesce(s: State, heard: ReadonlyMap<PeerId, number>, ms: number): boolean {
   if (!s.isQuiescent || s.closing !== undefined || s.reads.asked !== undefined || s.installing !== undefined) return false
-  if (s.applied < s.commit || knowsOtherLineage(s)) return false
+  if (s.applied < s.commit || needsTicks(s)) return false
   const isOnTime = (peerId: PeerId): boolean => (heard.get(peerId) ?? Infinity) < ms
   if (s.leading === undefined) return s.leader !== undefined && isOnTime(s.leader)
   for (const peerId of s.peers.keys()) if (!isOnTime(peerId)) return false
   return true
 }
 
-/** Whether a merge is due. Its negotiation advances on ticks, also in a quiescent group. */
-export function knowsOtherLineage(s: State): boolean {
+/** Whether a quiescent member has work that advances on ticks: storing its commit index, a divergence check, or negotiating a merge. */
+export function needsTicks(s: State): boolean {
+  if (s.out.owesCommit || s.divergenceCheck !== undefined) return true
   return s.merge.heard.size > 0 || s.peers.values().some((peer) => isOfOtherLineage(s, peer))
 }
 

@@ -333,6 +333,8 @@ export class Member {
       case 'need-successor':
         this.successor = effect
         return
+      case 'logs-differ':
+        throw new Error(`the log of ${effect.peerId} differs at index ${effect.index}`)
       case 'stood-apart':
         throw new Error(`stood apart: ${effect.reason}`)
       case 'breach':

@@ -80,7 +80,7 @@ export const SCENES: readonly Scene[] = [
   {
     name: 'a history grows after the first word',
     members: members('mm'),
-    before: [[cut([0], 14), 13], [tick], [deliver(0, 1)], [deliver(1, 0)], [deliver(0, 1)], [deliver(1, 0)], [cut([0], 6), 0], [propose(0), 1]],
+    before: [[cut([0], 14), 13], [tick], [deliver(0, 1)], [deliver(1, 0)], [deliver(0, 1)], [deliver(1, 0)], [deliver(0, 1)], [deliver(1, 0)], [cut([0], 6), 0], [propose(0), 1]],
     faults: FAULTS,
     commands: 0,
   },

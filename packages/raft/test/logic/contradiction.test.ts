@@ -50,6 +50,18 @@ describe('a member with a later command keeps its log', () => {
     ],
     ['at a snapshot beyond its log', own, others(copied.elections(1), 9), ({ offer }) => offer()],
     [
+      'at a snapshot in which its last term begins earlier',
+      copied.commands(2).elections(1).commands(3),
+      others(copied.elections(1), 9),
+      ({ offer }) => offer(),
+    ],
+    [
+      'at a snapshot in which its last term begins later',
+      copied.elections(1).commands(5),
+      others(others(copied, 2).elections(1), 9),
+      ({ offer }) => offer(),
+    ],
+    [
       "if its last command is of the leader's term",
       copied.elections(1).commands(1).with(mark),
       others(copied.elections(1), 1),
@@ -59,6 +71,12 @@ describe('a member with a later command keeps its log', () => {
       'if the leader has fewer commands in a term that both have used',
       copied.elections(1).commands(1).with(mark),
       copied.elections(1).with(mark).elections(1),
+      ({ append }) => append(5),
+    ],
+    [
+      'if only the terms say that the leader has it',
+      copied.elections(1).commands(1).elections(1),
+      others(copied.elections(1), 9).elections(2),
       ({ append }) => append(5),
     ],
     ['if the leader has more commands', own, others(copied.elections(1), 9), ({ append }) => append(3)],
@@ -98,6 +116,14 @@ describe('a member rejoins', () => {
   ])('%s', ([, own, more]) => {
     const { member, append } = meet(own, copied.elections(1), more)
     append(3)
+    expect(outcomeOf(member)).toEqual(['breach'])
+  })
+
+  test('if a hash has shown that the leader has its last command', () => {
+    const common = copied.elections(1).commands(1)
+    const { member, send, append } = meet(common.with(mark), common.elections(1))
+    send({ type: 'audit', index: 5, hash: common.log.hashAt(5), answer: false })
+    append(5)
     expect(outcomeOf(member)).toEqual(['breach'])
   })
 
@@ -193,6 +219,40 @@ describe('the stored commit index', () => {
 
   test('is in every write of a quiet group', () => {
     expect(lagOf(20, 1_000)).toEqual({ writes: 20, lag: 0 })
+  })
+
+  /** Returns the commit indexes that a follower writes in the `ms` after it has learnt of a commit. */
+  function writtenWithin(ms, setup) {
+    const theirs = others(copied, 1)
+    const { member, append } = meet(copied, theirs, { setup, hello: { last: copied.log.last } })
+    append(3)
+    member.effects.length = 0
+    member.tick(ms)
+    return member.effects.filter(({ type }) => type === 'persist').map(({ hardState }) => hardState.commit)
+  }
+
+  test('gets one write of its own within a second if no write follows', () => {
+    expect([writtenWithin(1_000), writtenWithin(60_000), writtenWithin(60_000, { durable: false })]).toEqual([[4], [4], []])
+  })
+
+  test('is not written again after a start', () => {
+    const member = new LoneMember('C', copied)
+    member.tick(60_000)
+    expect(member.effects.filter(({ type }) => type === 'persist')).toEqual([])
+  })
+
+  test('costs no write while writes follow each other within half a second', () => {
+    expect(lagOf(30, 500).writes).toBe(30)
+  })
+
+  test('delays no response to a heartbeat', () => {
+    const { member, append, send } = meet(copied, others(copied, 1), { hello: { last: copied.log.last } })
+    append(3)
+    member.isStalled = true
+    member.tick(1_000)
+    send({ type: 'heartbeat', commit: 4, round: 1, answer: true, leading: true, idle: false })
+    const { write } = member.effects.findLast(({ type }) => type === 'persist')
+    expect(member.effects.findLast(({ message }) => message?.type === 'heartbeat-answer').after).toBeLessThan(write)
   })
 
   test('is not written to memory', () => {

@@ -14,6 +14,7 @@ describe('a side in service', () => {
     ['is held by one with more commands and more replicas', true, { theirNames: 'PQ' }],
     ['serves beside one with as many commands', false, { ours: own.commands(1) }],
     ['serves beside one with fewer replicas', false, { ourNames: 'B' }],
+    ['serves beside one with fewer replicas than its own option', false, { setup: { replicas: 2 } }],
     ['serves beside one that has only observers', false, { hello: { preference: 'observer' } }],
     ['serves beside one without a leader', false, { hello: { led: false } }],
     ['serves beside one that is not in service', false, { hello: { serves: false } }],
@@ -23,8 +24,8 @@ describe('a side in service', () => {
       false,
       { ours: own.forked('heir', 'A', { isForced: true }).commands(1), theirs: own.commands(9) },
     ],
-  ])('%s', ([, held, { ours = own, theirs = other, ourNames = '', theirNames = 'P', hello }]) => {
-    const member = new LoneMember('A', ours)
+  ])('%s', ([, held, { ours = own, theirs = other, ourNames = '', theirNames = 'P', hello, setup }]) => {
+    const member = new LoneMember('A', ours, setup)
     member.tick(2_000)
     member.step({ type: 'serve' })
     for (const name of ourNames) member.hears(new LoneMember(name, ours))
@@ -33,4 +34,56 @@ describe('a side in service', () => {
     expect([...member.state.merge.refused]).toEqual([theirs.id])
     expect([isHeld(member.state), member.state.role]).toEqual([held, held ? 'follower' : 'leader'])
   })
+})
+
+describe('a replica that is away still counts against a smaller side', () => {
+  const meet = (member, names) => {
+    for (const name of names) member.hears(new LoneMember(name, other), { led: true, serves: true, refuses: [member.state.lineage.id] })
+    member.tick(100)
+  }
+
+  /** Returns a leader in service, with the learner `B`. */
+  function pair() {
+    const member = new LoneMember('A', own)
+    member.tick(2_000)
+    member.step({ type: 'serve' })
+    member.hears(new LoneMember('B', own)).tick(1_000)
+    return member
+  }
+
+  test('as a voter', () => {
+    const ours = History.founded('own', 'ABC').commands(2)
+    const member = new LoneMember('A', ours).hears(new LoneMember('B', ours), { led: true, serves: true })
+    meet(member, 'PQ')
+    expect([member.state.merge.refused.size, isHeld(member.state)]).toEqual([1, false])
+  })
+
+  test.for([
+    [30_000, false],
+    [70_000, true],
+  ])('for a minute before that side connects (%d ms, held: %s)', ([ms, held]) => {
+    const member = pair()
+    member.step({ type: 'bond-down', peerId: 'B' })
+    member.tick(ms)
+    meet(member, 'P')
+    expect(isHeld(member.state)).toBe(held)
+  })
+
+  test('for as long as the conflict lasts', () => {
+    const member = pair()
+    meet(member, 'P')
+    member.step({ type: 'bond-down', peerId: 'B' })
+    member.tick(200_000)
+    expect([isHeld(member.state), member.state.role]).toEqual([false, 'leader'])
+  })
+})
+
+test("the other side's members do not count towards a side's own size", () => {
+  const member = new LoneMember('A', own)
+  const stray = new LoneMember('P', other)
+  member.tick(2_000)
+  member.step({ type: 'serve' })
+  member.hears(stray, { led: true, serves: false, refuses: [own.id] }).tick(2_000)
+  member.hears(stray, { led: true, serves: true, refuses: [own.id] })
+  expect(isHeld(member.state)).toBe(true)
 })

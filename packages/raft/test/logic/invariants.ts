@@ -29,7 +29,7 @@ export class Invariants {
     if (effect.type === 'apply' && state.role === 'leader') this.#acknowledge(effect.entries.flatMap(entriesOf))
     // A newcomer that has never committed anything may restart as a new incarnation.
     if (effect.type === 'breach' && state.commit === 0) return
-    if (effect.type === 'breach' || effect.type === 'stood-apart' || effect.type === 'diverged' || effect.type === 'fatal') {
+    if (['breach', 'stood-apart', 'logs-differ', 'diverged', 'fatal'].includes(effect.type)) {
       throw new Error(`${node.name}: ${effect.type}: ${state.halted}`)
     }
   }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { Journal } from '../group/world.ts'
-import { current, MixedGroup, previous } from './mixed.ts'
+import { collect, current, MixedGroup, previous } from './mixed.ts'
 
 /** A place that only reads runs a client, and the others run replicas without an application. */
 const join = (program, groups, storage, client) => {
@@ -33,6 +33,8 @@ it('clients of both releases work while their replicas are upgraded and rolled b
   const clients = [await mixed.add(previous, true), await mixed.add(current, true)]
   const works = await world.run(Promise.all(clients.map(({ run }) => startWork(run))))
   let total = 0
+  const changes = []
+  for (const { run } of clients) void collect(run.db.writer(run.program.defineMap('rows')).changes(), changes)
   const work = async () => expect(Math.max(...(await Promise.all([...works, ...works].map((each) => each()))))).toBe((total += 4))
   await world.run(work())
 
@@ -56,6 +58,36 @@ it('clients of both releases work while their replicas are upgraded and rolled b
   await world.run(work())
   expect([await write, rows.get('doubtful')]).toEqual(['aborted', checked])
   expect(clients.flatMap(({ warnings }) => warnings)).toEqual([])
+  expect(new Set(changes.map(({ type }) => type))).toEqual(new Set(['write']))
+})
+
+it.for([
+  ['previous', previous, previous],
+  ['previous and this', previous, current],
+  ['this and the previous', current, previous],
+])('a client and the third replica notice two restored volumes (%s release)', { tags: ['slow'] }, async ([name, restored, third]) => {
+  await using mixed = new MixedGroup(`restored ${name}`, 'disk', join)
+  const { world } = mixed
+  const replicas = [await mixed.add(restored), await mixed.add(restored), await mixed.add(third)]
+  await mixed.settled(replicas)
+  const client = await mixed.add(current, true)
+  const rows = client.run.db.writer(current.defineMap('rows'))
+  await world.run(rows.set('copied', 1))
+  const copies = replicas.slice(0, 2).map(({ disk }) => ({ disk, copy: disk.copy() }))
+  for (let i = 0; i < 40; i++) await world.run(rows.set(i, 1))
+  for (const place of replicas) await world.run(mixed.stop(place, 'killed'))
+  for (const { disk, copy } of copies) {
+    for (const path of disk.paths()) disk.put(path, undefined)
+    for (const path of copy.paths()) disk.put(path, copy.read(path))
+  }
+  for (const place of replicas.slice(0, 2)) await world.run(mixed.start(place, restored))
+  await world.run(rows.when.current({ timeout: '1m' }))
+  expect([...rows.keys()]).toEqual(['copied'])
+  expect(client.warnings.filter((line) => line.includes('lacks entries that this client has seen'))).toHaveLength(1)
+  await world.run(rows.set('meanwhile', 1))
+  await world.run(mixed.start(replicas[2], third))
+  while (!rows.has(0)) await world.run(rows.when.updated())
+  expect(rows.size).toBe(42)
 })
 
 it("members of the previous release apply the batches and fences of a group's client", async () => {

@@ -286,13 +286,57 @@ describe('beside a service', () => {
   })
 })
 
+describe('a smaller stray with more commands does not stop a service', () => {
+  async function meet(size, straySize, own) {
+    const rig = await start({ replicas: undefined, consensus: {} })
+    const strays = await rig.stray(straySize, 60, own)
+    const service = await rig.found(size, 'serving', 30, own)
+    const startStray = async () => {
+      const heal = rig.cluster.partition(strays)
+      await rig.restart(strays)
+      await rig.ready(strays)
+      heal()
+      await rig.cluster.until(() => rig.warnings.join().includes('is in conflict'), 'the conflict')
+    }
+    return { rig, service, startStray }
+  }
+
+  const SIZES = [
+    [3, 2, {}],
+    [5, 4, { replicas: 3 }],
+    [3, 2, { replicas: undefined }],
+    [5, 4, { replicas: undefined }],
+  ]
+
+  it.for(SIZES)('of %d beside %d while a replica is away for minutes (%o)', { tags: ['slow'] }, async ([size, straySize, own]) => {
+    const { rig, service, startStray } = await meet(size, straySize, own)
+    await startStray()
+    await rig.cluster.leave(service[0])
+    await rig.cluster.pass('70s')
+    await rig.expectServing(service.slice(1), ['serving'])
+    await rig.restart([service[0]])
+    await rig.expectServing(service, ['serving'])
+  })
+
+  it.for(SIZES)('of %d beside %d if it connects while a replica is cut off (%o)', { tags: ['slow'] }, async ([size, straySize, own]) => {
+    const { rig, service, startStray } = await meet(size, straySize, own)
+    rig.cluster.partition(service[0])
+    await rig.cluster.pass('15s')
+    await startStray()
+    await rig.cluster.pass('70s')
+    await rig.expectServing(service.slice(1), ['serving'])
+  })
+})
+
 describe('two volumes that return from older copies', () => {
-  /** Returns the members after a full stop, with the current one last. */
-  async function restoreTwo(rig, count) {
+  /** Returns the members after a full stop, with the current one last. `before` runs ahead of the later commands, and `after` behind. */
+  async function restoreTwo(rig, count, { before, after, stopsCurrent = true } = {}) {
     const members = await rig.found(3, 'copied', 3)
     const copies = members.slice(0, 2).map(({ disk }) => ({ disk, copy: disk.copy() }))
+    await before?.(members)
     await rig.write(members[0], 'later', count)
-    rig.crash(members)
+    await after?.(members)
+    rig.crash(stopsCurrent ? members : members.slice(0, 2))
     for (const { disk, copy } of copies) {
       for (const path of disk.paths()) disk.put(path, undefined)
       for (const path of copy.paths()) disk.put(path, copy.read(path))
@@ -324,6 +368,63 @@ describe('two volumes that return from older copies', () => {
     await rig.cluster.run(current.group.recover())
     await rig.expectServing([a, b, current], ['copied', 'later'])
     expect(a.machine.lines).toHaveLength(3 + 40 + 1)
+  })
+
+  async function restartAll(rig, members) {
+    rig.crash(members)
+    await rig.restart(members)
+    await rig.ready(members)
+  }
+
+  /** Lets the restored members write, and then starts the current one. Returns the words of each member once a conflict is reported. */
+  async function wordsInConflict(rig, [a, b, current], count) {
+    await rig.restart([a, b])
+    await rig.write(a, 'meanwhile', count)
+    await rig.restart([current])
+    await rig.cluster.until(() => rig.warnings.join().includes('is in conflict'), 'the conflict')
+    await rig.cluster.pass('15s')
+    return [a, b, current].map(wordsOf)
+  }
+
+  const BOTH_SIDES = [
+    ['copied', 'meanwhile'],
+    ['copied', 'meanwhile'],
+    ['copied', 'later'],
+  ]
+
+  it('leave the current member the last commands of an idle group', { tags: ['slow'] }, async () => {
+    const rig = await start({ retention: { entries: 4_096 }, consensus: {} })
+    const members = await restoreTwo(rig, 1, { after: () => rig.cluster.pass(600) })
+    expect(await wordsInConflict(rig, members, 5)).toEqual(BOTH_SIDES)
+  })
+
+  it('leave the current member its commands after they have repeated its term and pruned its index', { tags: ['slow'] }, async () => {
+    const rig = await start()
+    const members = await restoreTwo(rig, 20, { before: (all) => restartAll(rig, all) })
+    expect(await wordsInConflict(rig, members, 200)).toEqual(BOTH_SIDES)
+    await rig.expectWaiting(members.slice(2))
+    expect(rig.warnings.join()).not.toMatch(/Other members .* older copies/)
+  })
+
+  // The current member has pruned their index, so no hash is compared. If it led, its snapshot would agree with their terms.
+  it.each([1, 2, 3, 4])('keep their commands of a repeated term beside a later log (seed %d)', { tags: ['slow'] }, async (seed) => {
+    const rig = await start({ seed })
+    const restart = (all) => restartAll(rig, all)
+    const members = await restoreTwo(rig, 100, { before: restart, after: (all) => restart(all).then(() => restart(all)) })
+    expect(await wordsInConflict(rig, members, 5)).toEqual(BOTH_SIDES)
+  })
+
+  it.each([1, 2])('keep them also if the later log has kept running (seed %d)', { tags: ['slow'] }, async (seed) => {
+    const rig = await start({ seed })
+    const restart = (all) => restartAll(rig, all)
+    const after = (all) => restart(all).then(() => restart(all))
+    const [a, b, current] = await restoreTwo(rig, 100, { before: restart, after, stopsCurrent: false })
+    rig.cluster.partition(current)
+    await rig.restart([a, b])
+    await rig.write(a, 'meanwhile', 5)
+    rig.cluster.heal()
+    await rig.expectWaiting([current])
+    expect([a, b, current].map(wordsOf)).toEqual(BOTH_SIDES)
   })
 })
 

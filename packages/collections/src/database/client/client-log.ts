@@ -106,6 +106,9 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
   get feedLineage(): LineageId | undefined {
     return this.#client.feedLineage
   }
+  get setbacks(): number {
+    return this.#client.setbacks
+  }
   get error(): Error | undefined {
     const { ended } = this.#client
     if (ended !== undefined) return MosaikError.is(ended, 'ERR_CLOSED') ? undefined : ended

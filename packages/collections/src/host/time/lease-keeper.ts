@@ -93,6 +93,8 @@ class KeptLease implements Lease {
   readonly #ready = Promise.withResolvers<void>()
   /** When the latest confirmed opening or renewal was sent. Undefined until the opening is confirmed. */
   #since: Moment | undefined
+  /** The client's `setbacks` when the opening was confirmed. */
+  #setbacks: number | undefined
   #isReady = false
   /** Set before the listeners of `onInterrupted` run, which may read `signal` and so find the lease lost again. */
   #isLost = false
@@ -216,6 +218,7 @@ class KeptLease implements Lease {
   #confirm(sent: Moment): void {
     if (this.#replica.log.client !== undefined && this.signal.aborted) return
     if (this.#since === undefined || sent.monotonic > this.#since.monotonic) this.#since = sent
+    this.#setbacks ??= this.#replica.log.client?.setbacks
     this.#checkListed()
     if (this.signal.aborted) return
     this.#renewalBatch.add(this)
@@ -229,8 +232,10 @@ class KeptLease implements Lease {
   }
 
   #checkListed(): void {
-    if (this.#since !== undefined && this.#replica.machine.time?.leases.has(this.id) !== true)
-      this.#lose(`the leader has removed it; ${ADVICE}`)
+    if (this.#since === undefined) return
+    // A restored log may have the lease, but not what was granted or done under it.
+    if (this.#setbacks !== this.#replica.log.client?.setbacks) this.#lose('the group has returned to an earlier state')
+    else if (this.#replica.machine.time?.leases.has(this.id) !== true) this.#lose(`the leader has removed it; ${ADVICE}`)
   }
 
   #lose(why: string): void {

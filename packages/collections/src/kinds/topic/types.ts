@@ -54,8 +54,8 @@ export interface TopicReader<T> extends Collection<readonly T[], Change> {
    * Yields the entries from position `from` (default: the oldest entry) up to, but not including, position `to`. It
    * waits for entries that have not been appended yet, so without `to` it continues until the collection is closed.
    *
-   * Rejects with `signal.reason`, and with `ERR_SUPERSEDED` if this node's lineage is merged into another one or a backup
-   * replaces the entries, since the same positions may then hold other entries. A `from` beyond the end logs a warning.
+   * Rejects with `signal.reason`, and with `ERR_SUPERSEDED` if this node's lineage is merged into another one, a backup
+   * replaces the entries, or restored volumes lack its last entry, since the same positions may then hold other entries. A `from` beyond the end logs a warning.
    */
   read(options?: { from?: number; to?: number } & WaitOptions): AsyncIterable<TopicEntry<T>>
 }

@@ -44,7 +44,7 @@ type KeeperEffect = Extract<Effect, { type: 'take-snapshot' | 'snapshot-settled'
 /** The effects that do not depend on the machine's state. Any other one makes an unloaded member reload that state. */
 const STATELESS: ReadonlySet<Effect['type']> = new Set([
   'persist', 'accepted', 'refused', 'read-refused', 'tick-in', 'role', 'leader', 'membership', 'store-stalled', 'fatal', 'departed',
-  'upgrade-refused', 'snapshot-settled', 'prune', 'applies-slowly',
+  'upgrade-refused', 'snapshot-settled', 'prune', 'applies-slowly', 'logs-differ',
 ]) // prettier-ignore
 
 /** Number of entries after which a slice ends, even on a simulated clock, which stands still. */
@@ -58,8 +58,10 @@ const MOVED = 'this node transfers leadership to %s, which is nearer to the othe
 const RELIEVED = "this node's event loop keeps stalling, so it transfers leadership to %s; move heavy work to a thread"
 const DISPUTED =
   "the state that this member has replayed up to index %d differs from the snapshot that the group took there. The member keeps its log, and compares again at the next snapshot. Unless a release has corrected the machine's snapshots, check that apply() is deterministic"
+const LOGS_DIFFER =
+  'this member and %s have committed different entries up to index %d, as after volumes have returned from older copies. The voters now compare their logs, and the minority leaves: see docs/lost-disks.md'
 const APART =
-  '%s. Other members have probably returned from older copies of their volumes. This member keeps its commands in a Raft log (lineage) of its own, and waits for an operator: see docs/lost-disks.md'
+  '%s. Some members have probably returned from older copies of their volumes, and this one may be among them. It keeps its commands in a Raft log (lineage) of its own, and waits for an operator: see docs/lost-disks.md'
 const ENDED = 'this Raft log (lineage %s) has ended and merges into another log of the group (lineage %s)'
 
 /** Executes the effects that a member's Raft core returns, by dispatching them to the driver's components. */
@@ -123,6 +125,7 @@ export class EffectExecutor {
       case 'breach':
         return context.rejoin({ ...CloseReasons.ProtocolViolation, detail: effect.reason }, true, { next: effect.next })
       case 'diverged':
+      case 'logs-differ':
       case 'stood-apart':
         return this.#onDifference(effect)
       case 'fatal':
@@ -211,9 +214,10 @@ export class EffectExecutor {
     else fail(isOfState ? machine.adviceOnState : '')
   }
 
-  #onDifference(effect: Extract<Effect, { type: 'diverged' | 'stood-apart' }>): void {
+  #onDifference(effect: Extract<Effect, { type: 'diverged' | 'logs-differ' | 'stood-apart' }>): void {
     const { logger } = this.#context.env
     if (effect.type === 'stood-apart') logger.warn(APART, effect.reason)
+    else if (effect.type === 'logs-differ') logger.warn(LOGS_DIFFER, effect.peerId, effect.index)
     else if (effect.isReplay === true) logger.warn(DISPUTED, effect.index)
     else this.#onDiverged(effect)
   }

@@ -6,7 +6,7 @@ import { isVoter } from '../configuration.ts'
 import type { Peer } from '../peer.ts'
 import { becomeFollower } from '../role.ts'
 import type { State } from '../state.ts'
-import { isUpToDate } from '../types.ts'
+import { isUpToDate, type Term } from '../types.ts'
 
 /** How long a newly connected voter with a later log goes first, in election timeouts. */
 const LATER_LOG_TIMEOUTS = 3
@@ -29,15 +29,18 @@ function mayGoFirst({ lineage, log }: State, { id, isLeaving, mayVote, introduct
 
 /** Whether a voter with an earlier log may be waiting for this member's campaign. The member then does not wait for its own timer. */
 export function isAwaitedAfterRestart(s: State): boolean {
-  return hasJustRestarted(s) && s.leader === undefined && s.role === 'follower' && s.now >= s.lastContactAt
+  return hasJustRestarted(s) && s.leader === undefined && s.role === 'follower' && s.yieldedIn !== s.term
 }
 
 /**
- * Postpones the campaign of a member whose higher term deposes a leader. A majority on restored volumes may have written under that
- * leader, and this member would replace those writes if it won.
+ * Postpones the campaign of a member whose higher term deposes the leader of `term`. A majority on restored volumes may have written
+ * under that leader. If this member won, its snapshot could replace those writes unnoticed, since it may have pruned their indexes and
+ * used the same term for them. If the others win, their new term contradicts this member's log, and both sides keep their writes.
  */
-export function yieldToDeposed(s: State): void {
-  if (!hasJustRestarted(s) || s.leader !== undefined) return
+export function yieldToDeposed(s: State, term: Term): void {
+  const isOutdated = s.options.durable && term < (s.log.termAt(s.commit) as Term)
+  if (s.leader !== undefined || !(hasJustRestarted(s) || isOutdated)) return
   becomeFollower(s, s.term, undefined)
+  s.yieldedIn = s.term
   s.lastContactAt += s.options.timing.electionTimeout
 }

@@ -24,9 +24,16 @@ export function contradicts({ log, commit }: State, { index, term }: Cursor): bo
 
 /** Like {@link contradicts}, for the log that a snapshot replaces. */
 export function snapshotContradicts(s: State, snapshot: SnapshotMeta): boolean {
-  const index = Math.min(s.commit, snapshot.index)
-  const term = termAt(snapshot.terms ?? [], index)
-  return contradicts(s, snapshot) || (term !== undefined && contradicts(s, { index, term }))
+  const last = Math.min(s.commit, snapshot.index)
+  const terms = snapshot.terms ?? []
+  // A term that restored voters have repeated usually begins at another index. Two logs can begin to differ only where a term begins.
+  const starts = [...terms, ...s.log.termsUpTo(last)].filter(({ index }) => index <= last)
+  const differsAt = ({ index }: Cursor): boolean => {
+    const term = termAt(terms, index)
+    return term !== undefined && s.log.lacks({ index, term })
+  }
+  const term = termAt(terms, last)
+  return contradicts(s, snapshot) || (term !== undefined && contradicts(s, { index: last, term })) || starts.some(differsAt)
 }
 
 /**
@@ -55,10 +62,12 @@ export function mustKeepLog(s: State): boolean {
   return s.options.durable && keepsCommands(s) && s.log.commandsUpTo(s.log.lastIndex) > 0
 }
 
-function hasAllCommands(s: State, { introduction }: Peer): boolean {
+function hasAllCommands(s: State, { introduction, agreedIndex }: Peer): boolean {
   const { lastCommand, commands } = contentsOf(s) as LineageContents
   // The leader's term proves nothing, since this member may have entries from another leader of that term.
   if (s.log.termAt(lastCommand) === s.term || introduction?.contents === undefined) return false
+  // Restored voters can have repeated any earlier term too, except that of the founder.
+  if (lastCommand > agreedIndex && termAt(s.log.termsUpTo(lastCommand), lastCommand) !== 1) return false
   return introduction.contents.commands >= commands && agreesAt(s, lastCommand, introduction, 'last')
 }
 
