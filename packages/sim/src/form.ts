@@ -59,10 +59,10 @@ export function isCombined(seed: string): boolean {
   return Number(seed) >= FIRST_COMBINED_SEED && Number(seed) % 2 === 1 && usesDiskMachine(seed)
 }
 
-/** The first seed of `groups` in which volumes return from earlier copies. Tests and mutations have recorded lower ones. */
+/** The first seed of `groups` and `database` in which volumes return from earlier copies. Tests and mutations have recorded lower ones. */
 export const FIRST_RESTORE_SEED = 10_001
 
-/** Whether a seed of `groups` restores volumes. 100 consecutive seeds of every 500 do, in place of the scenario of their range. */
+/** Whether a seed of those worlds restores volumes. 100 consecutive seeds of every 500 do, in place of the scenario of their range. */
 export function hasRestores(seed: string): boolean {
   return Number(seed) >= FIRST_RESTORE_SEED && (Number(seed) - FIRST_RESTORE_SEED) % 500 < 100
 }

@@ -8,7 +8,7 @@ import { MAP_WORLD } from './coordination/map/workload.ts'
 import { TOPIC_WORLD } from './coordination/topic/workload.ts'
 import { runFirewalledCalls } from './firewalls/calls.ts'
 import { runFirewalledStreams } from './firewalls/streams.ts'
-import { hasFirewalls } from './form.ts'
+import { hasFirewalls, hasRestores } from './form.ts'
 import { runFunctionsSeed } from './functions/run-seed.ts'
 import { runGroupsSeed } from './groups/run-seed.ts'
 import { runNetworkSeed } from './network/run-seed.ts'
@@ -16,12 +16,13 @@ import { runOperationsSeed } from './operations/run-seed.ts'
 import type { SeedOutcome, RunOptions, WorldName } from './outcome.ts'
 import { runPressureSeed } from './pressure/run-seed.ts'
 import { runReleasesSeed } from './releases/run-seed.ts'
+import { runRestoreSeed } from './restores/run-seed.ts'
 
 /** For each kind of simulation (world), the function that runs it for one seed. */
 export const WORLDS: Readonly<Record<WorldName, (seed: string, options?: RunOptions) => Promise<SeedOutcome>>> = {
   bullmq: seedRunnerOf(BULLMQ_WORLD),
   collections: runCollectionsSeed,
-  database: seedRunnerOf(DATABASE_WORLD),
+  database: (seed, options) => (hasRestores(seed) ? runRestoreSeed : seedRunnerOf(DATABASE_WORLD))(seed, options),
   functions: (seed, options) => (hasFirewalls(seed) ? runFirewalledCalls : runFunctionsSeed)(seed, options),
   groups: runGroupsSeed,
   jobs: seedRunnerOf(JOBS_WORLD),

@@ -1,3 +1,4 @@
+import { FIRST_RESTORE_SEED } from '../form.ts'
 import type { Fault } from './mutation.ts'
 
 /** Deliberate bugs that the `database` simulation must catch. */
@@ -121,5 +122,59 @@ export const DATABASE_FAULTS: readonly Fault[] = [
     replacement: 'if (index > log.lastIndex) return false',
     invariant: 'no-surprises',
     seed: 2,
+  },
+  {
+    name: 'client-continues-on-another-log',
+    file: 'raft/src/server/served-client.ts',
+    find: 'Array.isArray(seen) &&',
+    replacement: 'false &&',
+    invariant: 'clients-start-again',
+    seed: 10005,
+    from: FIRST_RESTORE_SEED,
+  },
+  {
+    name: 'client-keeps-its-session-on-restored-volumes',
+    file: 'raft/src/client/client.ts',
+    find: 'last.index)\n      this.#lanes[0].abandonSession()',
+    replacement: 'last.index)',
+    invariant: 'increments-add-up',
+    seed: 10001,
+    from: FIRST_RESTORE_SEED,
+  },
+  {
+    name: 'read-loop-continues-behind-a-lost-entry',
+    file: 'collections/src/kinds/topic/last-entry.ts',
+    find: 'if (this.#position < log.start) return false',
+    replacement: 'if (log.start >= 0) return false',
+    invariant: 'readers-skip-nothing',
+    seed: 10001,
+    from: FIRST_RESTORE_SEED,
+  },
+  {
+    name: 'lease-outlives-a-restore',
+    file: 'collections/src/host/time/lease-keeper.ts',
+    find: 'this.#setbacks !== this.#replica.log.client?.setbacks',
+    replacement: 'false',
+    invariant: 'readers-skip-nothing',
+    seed: 10005,
+    from: FIRST_RESTORE_SEED,
+  },
+  {
+    name: 'idle-member-stores-no-commit',
+    file: 'raft/src/logic/tick.ts',
+    find: 's.out.storeCommit()',
+    replacement: 'void 0',
+    invariant: 'restores-undo-nothing',
+    seed: 10022,
+    from: FIRST_RESTORE_SEED,
+  },
+  {
+    name: 'new-peers-compare-no-hash',
+    file: 'raft/src/logic/peer-events.ts',
+    find: 'presentCommit(s, peer)',
+    replacement: 'void 0',
+    invariant: 'restores-undo-nothing',
+    seed: 10022,
+    from: FIRST_RESTORE_SEED,
   },
 ]

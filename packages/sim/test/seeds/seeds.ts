@@ -13,7 +13,7 @@ export const PLAYING = { timeout: 120_000 * TIME_FACTOR }
 
 /** Regression seeds. They must pass, but a change of timing can move their faults, so only `SITUATIONS` says what they reach. */
 const REGRESSIONS: Partial<Record<WorldName, number[]>> = {
-  groups: [161, 345, 435, 466, 1660, 5359, 7413, 7420, 7462, 8099, 8128, 9071],
+  groups: [161, 345, 435, 466, 1660, 5359, 7413, 7420, 7462, 8099, 8128, 9071, 10056],
   collections: [966],
   network: [450, 3279, 5251],
   map: [1098, 1579, 1754, 7067, 7931, 9169],
@@ -47,14 +47,18 @@ const SITUATIONS: Partial<Record<WorldName, Record<string, string[]>>> = {
     7501: ['steps that grow', 'steps that shrink'],
     9003: ['verdicts of a later leader'],
     9021: ['steps that grow', 'failed migrations', 'answers to clients', 'conflicts that the operator has ended'],
-    10014: ['restores of one volume', 'restores of all volumes', 'lost changes that no other volume had'],
+    10003: ['repeated terms', 'idle periods before a loss', 'members that stand apart', 'changes on a side that the operator has given up'],
     10040: ['restores of two volumes', 'members that stand apart', 'recoveries that a message has asked for'],
-    10060: ['members that stand apart', 'changes on a side that the operator has given up'],
+    10100: ['restores of one volume', 'restores of all volumes', 'lost changes that no other volume had'],
   },
   collections: { 5097: ['copies compared'] },
   map: { 1098: ['leased entries inserted again'], 1579: ['watches continued'] },
   jobs: { 2083: ['jobs that ran in two lineages'], 3179: ['merges'], 7024: ['blocking handlers'] },
-  database: { 5259: ['forks'], 7586: ['pauses', 'merges'] },
+  database: {
+    5259: ['forks'],
+    7586: ['pauses', 'merges'],
+    10001: ['clients that start again', 'read loops that reject', 'writes that a merge has brought back'],
+  },
   topic: { 5001: ['clients with copies', 'clients without copies'], 7153: ['merges', 'killed leaders'] },
   operations: { 2893: ['closes during a merge'], 30010: ['sides that have waited'], 30036: ['firewalled pods'] },
   releases: {

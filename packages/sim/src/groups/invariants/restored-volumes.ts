@@ -9,8 +9,8 @@ import { type Drop, Volumes } from '../world/volumes.ts'
  * Judges each acknowledged change that the group lacks in the end. It must be in a directory that the operator has moved away in a
  * reported conflict, or be lost in one of the three ways that the manual names:
  * - No other volume had it when its own were restored.
- * - It lay beyond the commit index that each replica with it knew, which after a restart is the stored one.
- * - The restored volumes ran without that replica, and outgrew its log.
+ * - No replica with it knew that it was committed, or each learnt that in the last second before it stopped.
+ * - The other side has repeated the term of that replica's last committed entry, and no longer has a hash for its index.
  */
 export const restoredVolumes: RegisterInvariant = {
   name: 'restores-undo-nothing',
@@ -43,9 +43,9 @@ export const restoredVolumes: RegisterInvariant = {
   },
 }
 
-function excuseOf({ isKnown, isOutgrown }: Drop): string | undefined {
+function excuseOf({ isKnown, isIndistinct }: Drop): string | undefined {
   if (!isKnown) return 'beyond a known commit index'
-  return isOutgrown ? 'of an outgrown log' : undefined
+  return isIndistinct ? 'of a log that nothing could tell apart' : undefined
 }
 
 /** Describes a change that is repeated, out of its caller's order, or not as its call has reported it. */

@@ -1,4 +1,5 @@
 import type { LineageId, Term } from '@mosaik/raft'
+import { reportsContradiction } from '../../contradictions.ts'
 import type { RegisterInvariant, RegisterProbe } from '../world/groups-sim.ts'
 import type { MemberRun } from '../world/members-sim.ts'
 
@@ -25,6 +26,10 @@ export const rewrites: RegisterInvariant = {
         const highest = terms.get(lineage) ?? 0
         terms.set(lineage, Math.max(event.term, highest))
         if (oracle.isRestored && (event.term <= highest || lacksCommitted(run, lineage))) onRewrite(run)
+      },
+      onWarning: (machine, text) => {
+        if (reportsContradiction(text) && !sim.oracles.some(({ isRestored }) => isRestored) && !sim.hasFlippedBit)
+          fail(`${machine.plan.label} warns, although no volume was restored: ${text}`)
       },
       // The store gets the first entry of a repeated term before the event of its leader.
       onSame: (run, entry, _raw, previousTerm) => {

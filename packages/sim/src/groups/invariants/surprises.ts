@@ -14,7 +14,7 @@ export const surprises: MemberInvariant = {
       onEvent: (run, event) => {
         if (event.type === 'failed' && run.isOpen && !run.mayFail && !isInjected(event.error))
           fail(`${run.name} has failed: ${event.error.stack ?? event.error.message}`)
-        if (event.type === 'diverged' && !run.mayHaveOwnRoot)
+        if (event.type === 'diverged' && !run.mayHaveOwnRoot && !run.oracle.hasTwins)
           fail(`${run.name} reports that its state differs from the majority's at index ${event.index}`)
         if (event.type === 'superseded' || event.type === 'diverged') gaveWay.add(run)
       },

@@ -98,7 +98,7 @@ function drawRestores(seed: string): GroupsPlan {
     nodes: plan.nodes.map((node) => ({ ...node, joinAtMs: 0 })),
     groups: plan.groups.slice(0, 1).map((group) => ({ ...group, minMembers: 1, resubmit: false })),
     hasBursts: false,
-    safetyMs: plan.safetyMs + 8_000,
+    safetyMs: plan.safetyMs + 14_000,
     faultEveryMs: 3 * plan.faultEveryMs,
     onDisk: { ...plan.onDisk, quorum: 2, cuts: 0.1, forcesRecovery: false, restores: true },
   }

@@ -13,6 +13,10 @@ export async function startMember(sim: MembersSim, machine: MemberMachine): Prom
   if (before?.isOpen === true || before?.state === 'leaving' || machine.isParked === true || machine.isStarting === true) return
   machine.isStarting = true
   machine.warnings.length = 0
+  const warn = (line: unknown): void => {
+    machine.warnings.push(String(line))
+    sim.notify((probe) => probe.onWarning?.(machine, String(line)))
+  }
   const endpoint =
     before === undefined
       ? await sim.world.endpoint(NETWORK, {
@@ -20,7 +24,7 @@ export async function startMember(sim: MembersSim, machine: MemberMachine): Prom
           clockSkew: machine.skewMs,
           clockRate: plan.clockRate,
           metrics: sim.gathering.metrics(),
-          logger: { debug() {}, info() {}, warn: (line) => void machine.warnings.push(String(line)), error() {} },
+          logger: { debug() {}, info() {}, warn, error() {} },
         })
       : await sim.world.restart(before.endpoint)
   const proc = new MemberProcess(machine, endpoint, (before?.number ?? 0) + 1, sim.now)

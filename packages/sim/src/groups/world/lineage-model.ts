@@ -28,7 +28,8 @@ const commandsIn = (entries: Iterable<SeenEntry>): number =>
 /** Returns the entries with commands that a log of `lineage` has, or has pruned. */
 export function commandsOfLog(oracle: GroupOracle, lineage: LineageId, { boundary, entries }: LogMirror): SeenEntry[] {
   const pruned = [...(oracle.lineages.get(lineage)?.committed.values() ?? [])].filter(({ index }) => index <= boundary.index)
-  return [...pruned, ...entries].filter(({ data }) => data.kind === 'commands')
+  // A client's fence is a batch without commands.
+  return [...pruned, ...entries].filter(({ data }) => data.kind === 'commands' && data.payloads.length > 0)
 }
 
 /** Returns the ids of the applied changes that a member has, and that the lineage `other` lacks. */

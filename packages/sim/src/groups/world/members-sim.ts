@@ -184,6 +184,7 @@ export interface MemberProbe {
   /** A call has ended, successfully or not. */
   onCalled?(call: MemberCall): void
   onStrongRead?(read: StrongRead): void
+  onWarning?(machine: MemberMachine, text: string): void
   onCrash?(proc: MemberProcess): void
   /**
    * Describes a change that the group acknowledged, but that is still missing after all simulated faults have ended.

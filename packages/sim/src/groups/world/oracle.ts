@@ -93,6 +93,8 @@ export class GroupOracle {
   isRestored = false
   /** Whether a restored volume has led to a leader that lacks a committed entry, or repeats a term. A lineage then has several logs. */
   isRewritten = false
+  /** Whether two entries have had the same index and term. Raft takes them for one until a member knows that its own is committed. */
+  hasTwins = false
 
   /**
    * Whether the lineage contains the change with this id. It does if it has applied the change itself, or has merged
@@ -155,6 +157,7 @@ export class GroupOracle {
     const there = history.entries.get(raw.index)
     const known = there?.find(({ term, bytes }) => term === raw.term && (!this.isRestored || Buffer.compare(bytes, raw.bytes) === 0))
     if (known !== undefined) return { entry: known, isNew: false }
+    this.hasTwins ||= there?.some(({ term }) => term === raw.term) === true
     const entry: SeenEntry = {
       lineage,
       index: raw.index,

@@ -1,33 +1,39 @@
 import { cbor } from '@mosaik/core'
-import type { Index } from '@mosaik/raft'
+import type { Cursor, Index, Term } from '@mosaik/raft'
 import type { GroupsSim, RegisterProbe } from './groups-sim.ts'
 import { changesIn, Histories, type History } from './histories.ts'
 import { diskOf } from './lifecycle.ts'
 import type { MemberMachine, MemberRun } from './members-sim.ts'
 import type { Numbered, SeenEntry } from './oracle.ts'
 
-/** Time for which two running members must have been able to reach each other, before neither counts as alone, in ms. */
-const TOGETHER_MS = 2_000
+/** Time within which a running member must have stored its commit index, besides the delay of its disk, in ms. */
+const STORED_MS = 1_300
+const START: Cursor = { index: 0, term: 0 }
 const COMMANDS = cbor<Numbered>()
 
 /** A member's step that has removed a change from its volume. */
 export interface Drop {
   readonly run: MemberRun
   readonly at: number
-  /** Whether the member had applied the change, or stored a commit index that covers it. After a restart, only what was stored counts. */
+  /** Whether the member knew the change to be committed. After a restart, that is what it had stored, or had had the time to store. */
   readonly isKnown: boolean
-  /** Whether a restored volume without the change had outgrown the member's log by then, while that member was away. */
-  readonly isOutgrown: boolean
+  /**
+   * Whether nothing could tell the member's log from another without the change: the term of its last committed entry was repeated, and
+   * the other member has started from a later snapshot, or has installed one, so that it lacks the hash of that entry.
+   */
+  readonly isIndistinct: boolean
 }
 
 interface Volume {
   readonly machine: MemberMachine
   /** The ids of the changes in its log and its state, each with whether the member knows it to be committed. */
   changes: Map<number, boolean>
-  /** The index of the last entry that its log has had. */
-  last: Index
-  /** Set once it is restored. For each index that its log has reached since, the machines that were away then. */
-  growth?: Map<Index, readonly MemberMachine[]>
+  /** The changes whose commit its member has had the time to store. */
+  due: Set<number>
+  /** The last entry that its member knows to be committed. */
+  committed: Cursor
+  /** The index of the snapshot from which its member's log has last started. */
+  start: Index
 }
 
 /** Records from the stores and machines which changes each volume has, and how it has lost others. It serves a plan with one group. */
@@ -41,6 +47,7 @@ export class Volumes {
   readonly #states = new Map<MemberRun, History | undefined>()
   readonly #byDisk = new Map<string, Volume>()
   readonly #byRun = new Map<MemberRun, Volume>()
+  readonly #leaders = new Map<Term, Set<MemberRun>>()
   readonly #ids = new WeakMap<SeenEntry, readonly number[]>()
 
   constructor(sim: GroupsSim) {
@@ -51,8 +58,12 @@ export class Volumes {
     return {
       onOpened: (run) => this.#onOpened(run),
       onAppend: (run, entry) => this.#onAppend(run, entry),
-      onCommit: (run, entry) => {
-        for (const id of this.#idsIn(entry)) this.#byRun.get(run)?.changes.set(id, true)
+      onCommit: (run, entry) => this.#onCommit(run, entry),
+      onEvent: (run, event) => {
+        if (event.type !== 'leader' || event.leader !== run.proc.peerId) return
+        const leaders = this.#leaders.get(event.term) ?? new Set()
+        this.#leaders.set(event.term, leaders.add(run))
+        if (leaders.size === 2) this.#sim.tally('repeated terms')
       },
       onApply: (run, applied) => {
         this.#states.set(run, this.#histories.extend(this.#states.get(run), applied))
@@ -64,7 +75,10 @@ export class Volumes {
       },
       onTruncate: (run) => this.#compare(run),
       onReset: (run) => this.#compare(run),
-      onReplaced: (run) => this.#compare(run),
+      onReplaced: (run) => {
+        this.#compare(run)
+        this.#noteStart(run)
+      },
       onRestored: (machine) => this.#onRestored(machine),
     }
   }
@@ -79,7 +93,7 @@ export class Volumes {
   }
 
   #volumeOf(machine: MemberMachine): Volume {
-    const volume = this.#byDisk.get(diskOf(machine, 0)) ?? { machine, changes: new Map(), last: 0 }
+    const volume = this.#byDisk.get(diskOf(machine, 0)) ?? { machine, changes: new Map(), due: new Set(), committed: START, start: 0 }
     this.#byDisk.set(diskOf(machine, 0), volume)
     return volume
   }
@@ -88,28 +102,35 @@ export class Volumes {
     const volume = this.#volumeOf(run.proc.machine)
     const { log, state } = run.asked
     this.#byRun.set(run, volume)
-    volume.last = log.last.index
+    this.#noteStart(run)
     volume.changes = new Map()
-    for (const entry of log.entries) for (const id of this.#idsIn(entry)) volume.changes.set(id, entry.index <= (state?.commit ?? 0))
+    for (const entry of log.entries)
+      for (const id of this.#idsIn(entry)) volume.changes.set(id, entry.index <= (state?.commit ?? 0) || volume.due.has(id))
     for (const { change } of changesIn(this.#states.get(run))) volume.changes.set(change.id, true)
   }
 
   #onAppend(run: MemberRun, entry: SeenEntry): void {
     const volume = this.#byRun.get(run) as Volume
     for (const id of this.#idsIn(entry)) if (!volume.changes.has(id)) volume.changes.set(id, false)
-    volume.last = entry.index
-    volume.growth?.set(
-      entry.index,
-      this.#sim.machines.filter((other) => this.#isAway(other, run)),
-    )
   }
 
-  #isAway({ proc }: MemberMachine, from: MemberRun): boolean {
-    const since = this.#sim.now - TOGETHER_MS
-    if (proc?.state !== 'running' || Math.max(proc.runsSince, from.proc.runsSince) > since) return true
-    return (
-      !proc.endpoint.connections.value.has(from.proc.peerId) || this.#sim.lostReplicas.wereSeparated(proc.peerId, from.proc.peerId, since)
-    )
+  #noteStart(run: MemberRun): void {
+    const { index, term } = run.asked.snapshot ?? START
+    Object.assign(this.#byRun.get(run) as Volume, { start: index, committed: { index, term } })
+  }
+
+  #onCommit(run: MemberRun, entry: SeenEntry): void {
+    const volume = this.#byRun.get(run) as Volume
+    const { due } = volume
+    const ids = this.#idsIn(entry)
+    if (entry.index > volume.committed.index) volume.committed = entry
+    for (const id of ids) volume.changes.set(id, true)
+    const { proc } = run
+    const { pausedMs } = proc
+    if (ids.length === 0) return
+    this.#sim.world.clock.after(STORED_MS + 4 * this.#sim.plan.diskMs, () => {
+      if (proc.state === 'running' && proc.pausedMs === pausedMs && !run.isReopening && !run.mayFail) for (const id of ids) due.add(id)
+    })
   }
 
   /** Records a drop of each change that the member had, and that is now neither in its log nor in its state. */
@@ -124,9 +145,11 @@ export class Volumes {
     for (const [id, isKnown] of volume.changes) {
       if (left.has(id)) continue
       volume.changes.delete(id)
-      const outgrew = (other: Volume): boolean =>
-        other !== volume && other.growth?.get(volume.last + 1)?.includes(volume.machine) === true && !other.changes.has(id)
-      const drop = { run, at: this.#sim.now, isKnown, isOutgrown: this.#byDisk.values().some(outgrew) }
+      volume.due.delete(id)
+      const { index, term } = volume.committed
+      const lacksHash = (other: Volume): boolean => other !== volume && other.start > index && !other.changes.has(id)
+      const isIndistinct = (this.#leaders.get(term)?.size ?? 0) > 1 && this.#byDisk.values().some(lacksHash)
+      const drop = { run, at: this.#sim.now, isKnown, isIndistinct }
       this.drops.set(id, [...(this.drops.get(id) ?? []), drop])
     }
   }
@@ -138,7 +161,7 @@ export class Volumes {
       this.drops.delete(id)
     }
     volume.changes = new Map()
-    volume.growth = new Map()
+    volume.due = new Set()
   }
 
   #idsIn(entry: SeenEntry): readonly number[] {
