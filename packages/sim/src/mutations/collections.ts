@@ -32,7 +32,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'sameElement(element, value, expected)',
     replacement: 'value === expected',
     invariant: 'as-a-plain-one',
-    seed: 1,
+    seed: 7,
   },
   {
     name: 'cell-exchange-does-not-clear',
@@ -40,7 +40,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'write(state, stamper, next, false)',
     replacement: 'if (next !== undefined) write(state, stamper, next, false)',
     invariant: 'as-a-plain-one',
-    seed: 1,
+    seed: 8,
   },
   {
     name: 'pop-max-takes-first-of-equals',
@@ -175,7 +175,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     file: 'collections/src/host/local-copy.ts',
     find: 'Math.min(applied, ',
     replacement: 'Math.min(this.log.committed, ',
-    invariant: 'same-version-same-state',
+    invariant: 'changes-tell-all',
     seed: 2,
   },
   {
