@@ -4,8 +4,8 @@ const Ticks = defineStream<number>('ticks')
 const Prices = defineMap<string, number>('prices')
 
 // The two nodes find each other by the network's name. This also works across processes on one machine.
-await using alice = await createNetwork('first-steps', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
-await using bob = await createNetwork('first-steps', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using alice = await createNetwork('first-steps', { zeroConfig: 'machine' })
+await using bob = await createNetwork('first-steps', { zeroConfig: 'machine' })
 
 const ticks = bob.streams.consume(Ticks)
 await alice.streams.produce(Ticks).send(7) // waits for a consumer

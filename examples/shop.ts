@@ -1,6 +1,6 @@
 import { createNetwork, defineMap, defineWorkQueue } from 'mosaik'
 
-const network = await createNetwork('shop', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
+const network = await createNetwork('shop', { zeroConfig: 'machine', closeOnSignal: true })
 const db = network.database('shop')
 const sold = db.writer(defineMap<string, number>('sold'))
 const receipts = db.writer(defineWorkQueue<{ order: number }>('receipts'))

@@ -18,7 +18,6 @@ function machine() {
     MOSAIK_MACHINE_DIR: room.path,
     MOSAIK_NETWORK_ID: 'shop',
     MOSAIK_ZERO_CONFIG: 'machine',
-    MOSAIK_LISTEN: '127.0.0.1:0',
     MOSAIK_CLI_GROUP_SECRET: 'shop key',
     MOSAIK_SQL_TOKEN: `the-token-before-this-one, ${authToken}`,
   }

@@ -18,7 +18,7 @@ it(
   async () => {
     using room = mkdtempDisposableSync(join(tmpdir(), 'mosaik-'))
     const run = (command, env) => type(`npx -y pnpm@12 ${command}`, { MOSAIK_MACHINE_DIR: room.path, ...env })
-    const sql = (words) => run(`mosaik sql ${words} --network-id shop --group-secret 'shop key'`)
+    const sql = (words) => run(`mosaik sql ${words} --network-id shop`, { MOSAIK_CLI_GROUP_SECRET: 'shop key' })
     const replicas = ['1', '2', '3'].map((name) =>
       run('start examples/tutorials/sqlite/shop.ts', { MOSAIK_REPLICAS: '3', MOSAIK_DATA_DIR: join(room.path, name), PORT: '0' }),
     )
@@ -120,7 +120,7 @@ it(
   async () => {
     using room = mkdtempDisposableSync(join(tmpdir(), 'mosaik-'))
     const run = (command, env) => type(`npx -y pnpm@12 ${command}`, { TMPDIR: room.path, MOSAIK_MACHINE_DIR: room.path, ...env })
-    const mosaik = (command) => run(`mosaik ${command} --network-id bank --group-secret 'first key'`)
+    const mosaik = (command) => run(`mosaik ${command} --network-id bank`, { MOSAIK_CLI_GROUP_SECRET: 'first key' })
     const pay = (env) => run('start examples/tutorials/sqlite-machine/client.ts', env).first(/^CHECK constraint failed.*\n(\{.*\})$/m)
     let members = []
     const stop = () => Promise.all(members.map((member) => (member.kill(), member.ended)))

@@ -2,8 +2,8 @@ import { createNetwork, defineMap } from 'mosaik'
 
 const Prices = defineMap<string, number>('prices')
 
-await using one = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
-await using two = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using one = await createNetwork('tutorial', { zeroConfig: 'machine' })
+await using two = await createNetwork('tutorial', { zeroConfig: 'machine' })
 
 const prices = one.collections.writer(Prices)
 const replica = two.collections.reader(Prices) // the same Map, read-only

@@ -67,7 +67,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.name }} skips its snapshots on {{ $labels.instance }}, so its log grows until commands fail.'
-          description: The log of the node and "mosaik doctor" name the value at fault. Release a corrected state machine.
+          description: The log of the node names the value at fault. Release a corrected state machine.
 
       - alert: MosaikDiskFilling
         expr: min without (group) (mosaik_groups_disk_free_bytes / mosaik_groups_disk_size_bytes) < 0.1

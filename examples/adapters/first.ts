@@ -2,7 +2,7 @@ import { Keyv } from 'keyv'
 import { createNetwork } from 'mosaik'
 import { keyvStore } from 'mosaik/adapters/keyv'
 
-await using network = await createNetwork('adapters', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using network = await createNetwork('adapters', { zeroConfig: 'machine' })
 const db = network.database('shop')
 const cache = new Keyv({ store: keyvStore(db) })
 await network.ready() // create the adapters before this line, and serve requests after it

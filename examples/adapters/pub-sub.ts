@@ -1,6 +1,6 @@
 import { createNetwork, definePubSub } from 'mosaik'
 
-await using network = await createNetwork('pub-sub', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using network = await createNetwork('pub-sub', { zeroConfig: 'machine' })
 const bus = network.streams.pubSub(definePubSub<{ total: number }>('events'))
 const heard = Promise.withResolvers<string>()
 using subscription = bus.subscribe('orders.*.new', ({ total }, subject) => heard.resolve(`${subject}: ${total}`))

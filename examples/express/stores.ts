@@ -5,7 +5,7 @@ import { sessionStore } from 'mosaik/adapters/session'
 import { createAdapter } from 'mosaik/adapters/socket.io'
 
 // Without MOSAIK_BOOTSTRAP, the replicas run on this machine.
-const local = process.env['MOSAIK_BOOTSTRAP'] ? {} : ({ zeroConfig: 'machine', listen: ['127.0.0.1:0'] } as const)
+const local = process.env['MOSAIK_BOOTSTRAP'] ? {} : ({ zeroConfig: 'machine' } as const)
 const network = await createNetwork('chat', { ...local, env: true })
 const db = network.database('chat')
 

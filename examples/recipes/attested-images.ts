@@ -9,7 +9,7 @@ const { privateKey, publicKey } = generateKeyPairSync('ed25519')
 const { vendor, roots, collateral } = createMockTee()
 
 async function startGuest(image: Image, firstList: SignedList) {
-  const network = await createNetwork('vault', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+  const network = await createNetwork('vault', { zeroConfig: 'machine' })
   const attestation = await attest(network.discovery, { provider: createMockTee({ vendor, measurements: image }).provider })
   const vault = openVault(network, attestation, { publicKey, collateral, roots }, firstList)
   // A real guest must offer `vault.deliver` to the operator from here on, also while it is not ready.

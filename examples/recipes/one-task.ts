@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { createNetwork, defineLocks, MosaikError } from 'mosaik'
 
-const network = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
+const network = await createNetwork('tutorial', { zeroConfig: 'machine', closeOnSignal: true })
 const roles = network.database('shop').writer(defineLocks('roles'))
 await network.ready()
 console.log(`${process.pid} is ready`)

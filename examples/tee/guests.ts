@@ -22,8 +22,8 @@ const onlyOurs = teeValidator({
 const Secrets = defineStream<string>('secrets')
 const Prices = defineMap<string, number>('prices', undefined, { requireTicket: onlyOurs })
 
-await using one = await createNetwork('tee', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
-const join = (): Promise<Network> => createNetwork('tee', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using one = await createNetwork('tee', { zeroConfig: 'machine' })
+const join = (): Promise<Network> => createNetwork('tee', { zeroConfig: 'machine' })
 await using two = await join()
 await using stranger = await join()
 const options = isMock ? { provider } : { provider, collateral: fetched }

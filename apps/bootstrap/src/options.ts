@@ -14,5 +14,5 @@ export const bootstrapCommand: CommandLine = {
   description:
     'Runs a node that others dial first: it introduces peers to each other, serves the DHT, and relays for nodes that cannot be dialled.',
   flags: [new Option('--no-relay', 'do not relay for other nodes')],
-  defaults: { tags: ['bootstrap'], listen: 'QUIC and TCP on every interface, free ports' },
+  defaults: { tags: ['bootstrap'] },
 }

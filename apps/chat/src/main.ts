@@ -14,7 +14,9 @@ async function main({ options, signal, output, connect }: Run<ChatOptions>): Pro
   using screen = process.stdin.isTTY ? openScreen(output.say, isForPeople) : openPipe(output.say)
   signal.addEventListener('abort', () => screen[Symbol.dispose]())
   const print = isForPeople ? screen.print : (): void => {}
-  const { network } = await connect(options.mdns ? {} : { mdns: false })
+  // The room's name is the secret of its collections, so the network itself may be open.
+  const open = options.networkSecretText === undefined && { secret: false as const }
+  const { network } = await connect({ ...open, ...(!options.mdns && { mdns: false }) })
   const viewer = new Viewer(network.local.id, screen.isTerminal, print, output)
   for (const line of invitation(network.local.addresses)) print(line)
   const room = enterRoom(network, options.room, options.name, (event) => viewer.notify(event, room.people))

@@ -30,5 +30,5 @@ export const chatCommand: CommandLine = {
     new Option('--name <name>', 'your name, as other members see it').argParser(text(MAX_NAME_LENGTH)).makeOptionMandatory(),
     new Option('--no-mdns', 'do not look for others on the local network'),
   ],
-  defaults: { networkId: 'mosaik-chat', zeroConfig: 'lan' },
+  defaults: { networkId: 'mosaik-chat', zeroConfig: 'lan', listen: 'free ports of every interface' },
 }

@@ -48,7 +48,9 @@ it('keeps the secret out of all output', { timeout: 120_000 * TIME_FACTOR }, asy
   await mosaik(`doctor ${address}`, { MOSAIK_NETWORK_SECRET: WRONG }).printed(/has a different network secret/)
 
   const page = new URL(await mosaik('ui --port 0').printed(/http:\/\/\S+(?=\s)/))
-  const events = (await fetch(new URL('api/overview', page))).body!.pipeThrough(new TextDecoderStream())
+  expect((await fetch(new URL('api/overview', page))).status).toBe(401)
+  const headers = { cookie: `mosaik-${page.port}=${page.hash.replace('#token=', '')}` }
+  const events = (await fetch(new URL('api/overview', page), { headers })).body!.pipeThrough(new TextDecoderStream())
   let overview = ''
   for await (const chunk of events) if ((overview += chunk).includes('"stock"') && overview.endsWith('\n\n')) break
   expect(overview).toContain('"ann"')

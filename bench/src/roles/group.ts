@@ -23,6 +23,7 @@ export async function run(options: GroupOptions): Promise<void> {
   const { bootstrap, listen = LISTEN, directory, consensus = { preset: 'fast', minMembers: MEMBERS } } = options
   const network = await createNetwork('bench', {
     listen,
+    secret: false, // one row puts the members on several machines
     discovery: { bootstrap },
     ...(options.secretKey !== undefined && { secretKey: secretKey(options.secretKey) }),
   })

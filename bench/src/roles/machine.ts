@@ -39,7 +39,8 @@ export interface Handshakes {
 /** Runs one machine's nodes of a network that spans several machines. They start at once. */
 export async function run({ nodes, total, ip, bootstrap }: Machine): Promise<void> {
   const listen = [`/ip4/${ip}/tcp/0/tls`, `/ip4/${ip}/udp/0/quic-v1`]
-  const start = (known: readonly string[]): Promise<Network> => createNetwork('bench', { listen, discovery: { bootstrap: known } })
+  const start = (known: readonly string[]): Promise<Network> =>
+    createNetwork('bench', { listen, secret: false, discovery: { bootstrap: known } })
   const first = await start(bootstrap)
   const known = bootstrap.length > 0 ? bootstrap : first.local.addresses
   const networks = [first, ...(await Promise.all(Array.from({ length: nodes - 1 }, () => start(known))))]

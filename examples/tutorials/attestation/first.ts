@@ -5,8 +5,8 @@ import { createMockTee } from 'mosaik/tee/testing'
 const ours = { rtmr1: 'a1'.repeat(48) } // the measurement of the kernel that our guests boot
 const tee = createMockTee({ measurements: ours })
 
-await using owner = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
-await using guest = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using owner = await createNetwork('tutorial', { zeroConfig: 'machine' })
+await using guest = await createNetwork('tutorial', { zeroConfig: 'machine' })
 
 const onlyOurs = teeValidator({ id: 'guests', tdx: { measurements: ours, roots: tee.roots }, collateral: tee.collateral })
 const Secrets = defineStream<string>('secrets')

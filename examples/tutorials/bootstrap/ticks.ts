@@ -2,7 +2,7 @@ import { createNetwork, defineStream } from 'mosaik'
 
 const Ticks = defineStream<{ from: string; n: number }>('ticks')
 
-const network = await createNetwork('my-app', { bootstrap: process.argv.slice(2), listen: ['127.0.0.1:0'], closeOnSignal: true })
+const network = await createNetwork('my-app', { bootstrap: process.argv.slice(2), closeOnSignal: true })
 
 const producer = network.streams.produce(Ticks)
 let sent = 0

@@ -2,8 +2,8 @@ import { createNetwork, defineMap } from 'mosaik'
 
 const Status = defineMap<string, string>('status')
 
-await using ann = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
-await using bob = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using ann = await createNetwork('tutorial', { zeroConfig: 'machine' })
+await using bob = await createNetwork('tutorial', { zeroConfig: 'machine' })
 const status = ann.database('chat').writer(Status)
 await status.set('online/ann', 'cooking', { lease: true })
 await status.when.reaches(bob.database('chat').writer(Status).set('online/bob', 'reading', { lease: true }))

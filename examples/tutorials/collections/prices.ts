@@ -2,7 +2,7 @@ import { createNetwork, defineMap } from 'mosaik'
 
 const Prices = defineMap<string, number>('prices')
 
-const network = await createNetwork('shop', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
+const network = await createNetwork('shop', { zeroConfig: 'machine', closeOnSignal: true })
 
 // Each node holds the whole Map and reads it locally. Any node that opens it as a writer can change it.
 const prices = network.database('shop').writer(Prices)

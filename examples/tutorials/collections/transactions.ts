@@ -2,8 +2,8 @@ import { createNetwork, defineMap } from 'mosaik'
 
 const Stock = defineMap<string, number>('stock')
 
-await using one = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], replicas: 2 })
-await using two = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], replicas: 2 })
+await using one = await createNetwork('tutorial', { zeroConfig: 'machine', replicas: 2 })
+await using two = await createNetwork('tutorial', { zeroConfig: 'machine', replicas: 2 })
 const here = one.database('shop').writer(Stock)
 const there = two.database('shop').writer(Stock)
 

@@ -1,6 +1,6 @@
 import { createNetwork } from 'mosaik'
 
-const network = await createNetwork('my-app', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
+const network = await createNetwork('my-app', { zeroConfig: 'machine', closeOnSignal: true })
 
 for await (const event of network.discovery.events()) {
   if (event.type === 'discovered') console.log(`${event.entry.peerId} has joined`)

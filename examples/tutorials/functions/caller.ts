@@ -1,7 +1,7 @@
 import { createNetwork, MosaikError } from 'mosaik'
 import { Charge } from './charge.ts'
 
-const network = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
+const network = await createNetwork('tutorial', { zeroConfig: 'machine', closeOnSignal: true })
 const charge = network.functions.caller(Charge)
 
 for (let order = 1; ; order++) {

@@ -3,8 +3,8 @@ import { createNetwork, defineFunction } from 'mosaik'
 // Both sides agree on a name, and on the types of the input, the result and the expected errors.
 const Quote = defineFunction<string, number, 'unknown symbol'>('quote')
 
-await using one = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
-await using two = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using one = await createNetwork('tutorial', { zeroConfig: 'machine' })
+await using two = await createNetwork('tutorial', { zeroConfig: 'machine' })
 
 const prices = new Map([['ETH', 3_200]])
 one.functions.serve(Quote, (symbol) => {

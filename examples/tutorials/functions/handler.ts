@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { createNetwork } from 'mosaik'
 import { Charge } from './charge.ts'
 
-const network = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
+const network = await createNetwork('tutorial', { zeroConfig: 'machine', closeOnSignal: true })
 const name = network.local.id.slice(-6)
 
 network.functions.serve(Charge, async (order) => {

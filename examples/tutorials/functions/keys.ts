@@ -3,8 +3,8 @@ import { createNetwork, defineFunction } from 'mosaik'
 const Visit = defineFunction<string, number>('visit')
 const Visitors = defineFunction<void, string[]>('visitors')
 
-await using one = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
-await using two = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using one = await createNetwork('tutorial', { zeroConfig: 'machine' })
+await using two = await createNetwork('tutorial', { zeroConfig: 'machine' })
 
 for (const { functions } of [one, two]) {
   const visits = new Map<string, number>() // each node has its own

@@ -5,7 +5,7 @@ import { counter } from './counter.ts'
 
 const [name = 'ann'] = process.argv.slice(2)
 const dataDir = join(tmpdir(), 'mosaik-tutorial', name)
-const network = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true, dataDir })
+const network = await createNetwork('tutorial', { zeroConfig: 'machine', closeOnSignal: true, dataDir })
 
 // Every node with this key is a member.
 const group = network.groups.join({ key: groupKey('a secret that the members share'), machine: counter(), replicas: 3 })

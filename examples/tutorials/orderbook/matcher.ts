@@ -1,7 +1,7 @@
 import { createNetwork } from 'mosaik'
 import { joinMarket } from './market.ts'
 
-const network = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
+const network = await createNetwork('tutorial', { zeroConfig: 'machine', closeOnSignal: true })
 const market = joinMarket(network, 'normal')
 
 for await (const event of market.events()) {

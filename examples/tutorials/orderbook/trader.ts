@@ -2,7 +2,7 @@ import { createNetwork } from 'mosaik'
 import { Fills, joinMarket } from './market.ts'
 
 const [trader = 'ann'] = process.argv.slice(2)
-const network = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
+const network = await createNetwork('tutorial', { zeroConfig: 'machine', closeOnSignal: true })
 const market = joinMarket(network, 'observer') // an observer has the book and sends orders, but never votes
 const ticker = network.streams.produce(Fills)
 

@@ -1,7 +1,7 @@
 import { createNetwork } from 'mosaik'
 import { Jobs } from './jobs.ts'
 
-await using network = await createNetwork('my-queue', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using network = await createNetwork('my-queue', { zeroConfig: 'machine' })
 
 // A client is not a replica, so it loads no jobs, and the workers do not wait for it after it has ended.
 const jobs = network.database('shop', { client: true }).writer(Jobs, { copy: false })

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { createNetwork } from 'mosaik'
 import { Jobs } from './jobs.ts'
 
-const network = await createNetwork('my-queue', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
+const network = await createNetwork('my-queue', { zeroConfig: 'machine', closeOnSignal: true })
 const jobs = network.database('shop').writer(Jobs)
 
 jobs.work(async ({ id, data, signal }) => {

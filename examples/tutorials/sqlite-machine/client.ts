@@ -3,7 +3,7 @@ import { sqliteMachine } from 'mosaik/sqlite'
 import { bank } from './bank.ts'
 
 const { KEY = 'first key' } = process.env
-await using network = await createNetwork('bank', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using network = await createNetwork('bank', { zeroConfig: 'machine' })
 const group = network.groups.join({ key: groupKey(KEY), machine: sqliteMachine(bank), copy: false })
 await network.ready()
 

@@ -10,7 +10,7 @@ import { orders } from './schema.ts'
 const { SQL_KEY = 'shop key', SQL_RESTORE, HEALTH_PORT, PORT = 3000, HOST = '127.0.0.1' } = process.env
 const app = fastify()
 
-const local = process.env['MOSAIK_BOOTSTRAP'] ? {} : ({ zeroConfig: 'machine', listen: ['127.0.0.1:0'] } as const)
+const local = process.env['MOSAIK_BOOTSTRAP'] ? {} : ({ zeroConfig: 'machine' } as const)
 const network = await createNetwork('shop', { ...local, env: true, closeOnSignal: { drain: () => app.close() } })
 const restore = SQL_RESTORE ? { from: SQL_RESTORE } : undefined
 const db = drizzle({ client: openSql(network, { key: groupKey(SQL_KEY), restore }) })

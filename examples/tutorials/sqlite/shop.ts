@@ -10,7 +10,7 @@ import { orders } from './schema.ts'
 const app = fastify()
 
 // Without MOSAIK_BOOTSTRAP, the replicas run on this machine.
-const local = process.env['MOSAIK_BOOTSTRAP'] ? {} : ({ zeroConfig: 'machine', listen: ['127.0.0.1:0'] } as const)
+const local = process.env['MOSAIK_BOOTSTRAP'] ? {} : ({ zeroConfig: 'machine' } as const)
 const network = await createNetwork('shop', { ...local, env: true, closeOnSignal: { drain: () => app.close() } })
 const client = openSql(network, { key: groupKey('shop key') })
 const db = drizzle({ client })

@@ -2,8 +2,8 @@ import { createNetwork, defineStream } from 'mosaik'
 
 const Orders = defineStream<{ symbol: string; side: 'buy' | 'sell'; price: number }>('orders')
 
-await using one = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
-await using two = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using one = await createNetwork('tutorial', { zeroConfig: 'machine' })
+await using two = await createNetwork('tutorial', { zeroConfig: 'machine' })
 
 const producer = one.streams.produce(Orders)
 const consumer = two.streams.consume(Orders, { where: { symbol: 'ETH', side: { in: ['buy'] }, price: { gte: 100, lt: 200 } } })

@@ -1,6 +1,6 @@
 import { createNetwork } from 'mosaik'
 import { Readings } from './readings.ts'
 
-const network = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
+const network = await createNetwork('tutorial', { zeroConfig: 'machine', closeOnSignal: true })
 
 for await (const { sensor, celsius } of network.streams.consume(Readings)) console.log(`${sensor}: ${celsius} °C`)

@@ -1,7 +1,7 @@
 import { createNetwork } from 'mosaik'
 import { Readings } from './readings.ts'
 
-const network = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'], closeOnSignal: true })
+const network = await createNetwork('tutorial', { zeroConfig: 'machine', closeOnSignal: true })
 const sensor = network.local.id.slice(-6)
 console.log(`sensor ${sensor} is running`)
 

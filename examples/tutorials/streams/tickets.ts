@@ -5,8 +5,8 @@ const key = generateJwtKey('ES256') // stays with the issuer; producers need onl
 const friends = jwtValidator({ id: 'friends', keys: [publicJwtKey(key)], issuers: ['tutorial'] })
 const Secrets = defineStream<string>('secrets', undefined, { producer: { requireTicket: friends } })
 
-await using one = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
-await using two = await createNetwork('tutorial', { zeroConfig: 'machine', listen: ['127.0.0.1:0'] })
+await using one = await createNetwork('tutorial', { zeroConfig: 'machine' })
+await using two = await createNetwork('tutorial', { zeroConfig: 'machine' })
 
 const producer = one.streams.produce(Secrets)
 const consumer = two.streams.consume(Secrets)

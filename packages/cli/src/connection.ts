@@ -1,4 +1,4 @@
-import { EXPOSURE_IS_KNOWN, secretOfTexts, strayCharacters } from '@mosaik/core/internal'
+import { secretOfTexts, strayCharacters } from '@mosaik/core/internal'
 import { createNetwork, type Logger, type Network, type NetworkOptions, randomId, secretKey } from '@mosaik/node'
 import type { ConnectionOptions } from './flags.ts'
 import { type HealthServer, serveHealth } from './health.ts'
@@ -65,7 +65,6 @@ export async function openConnection(
     logger,
     signal,
     env: false,
-    ...{ [EXPOSURE_IS_KNOWN]: true },
     ...flags,
     ...overrides,
     discovery: { ...flags.discovery, ...overrides.discovery },

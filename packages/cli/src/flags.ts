@@ -21,7 +21,7 @@ export interface ConnectionOptions extends OutputOptions {
   readonly networkId: string | undefined
   /** The node's secret key: 64 hex digits, or any other string to derive the key from. Undefined: a new random key. */
   readonly secret: string | undefined
-  /** Value of `--network-secret`. Undefined: any node that knows the network's name may join. */
+  /** Value of `--network-secret`. With `none`, any node that knows the network's name may join. Undefined: the node stays on its machine. */
   readonly networkSecretText?: string
   /**
    * Value of `--previous-network-secret`: a second secret that peers may use. The value `none` admits peers that have
@@ -78,7 +78,10 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
     new Option('-s, --secret <text>', 'secret key of this node: 64 hex digits, or text to derive it from; random if omitted'),
     storedAs(
       'networkSecretText',
-      new Option('--network-secret <text>', 'only nodes with this secret connect; safer as an environment variable'),
+      new Option(
+        '--network-secret <text>',
+        'needed beyond this machine: only nodes with it connect, or all with "none"; safer as an environment variable',
+      ),
     ),
     storedAs(
       'previousNetworkSecretText',
@@ -98,7 +101,7 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
     new Option('--node-label <text>', 'display name of this node, like matcher@rack-7; visible to the whole network'),
     new Option('--listen <multiaddr>', 'where to listen, or a port for QUIC and TCP; repeatable')
       .argParser(listening)
-      .default([], defaults.listen ?? 'QUIC and TLS on every interface, free ports'),
+      .default([], defaults.listen ?? 'free ports of loopback, or with a network secret of every interface'),
     storedAs('groupReplicas', new Option('--replicas <count>', 'number of members that each group normally has').argParser(wholeNumber(1))),
     storedAs('joinsExisting', new Option('--existing', 'only join running groups, and never help to start one')),
     storedAs('nodeZone', new Option('--zone <text>', 'zone of this node, like eu-1a; groups spread their voters over zones')),

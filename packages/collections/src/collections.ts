@@ -97,6 +97,7 @@ class NodeCollections extends OpenHandles {
   database(name: string, options: DatabaseOptions | undefined): Database {
     this.assertOpen()
     const id = uniqueId(checkName(name))
+    warnUnknownOptions(this.#groups.endpoint.logger, DATABASE, options)
     const known = this.#databases.get(id)
     if (known?.isUsable === true) {
       assertSameOptions(name, known.options, options)
@@ -106,7 +107,6 @@ class NodeCollections extends OpenHandles {
     const groups = this.#groups
     const { endpoint } = groups
     const own = { ...check.options('options', options) }
-    warnUnknownOptions(endpoint.logger, DATABASE, options)
     const database: NodeDatabase = new NodeDatabase(name, own, {
       endpoint,
       memory: this.#memory,

@@ -2,7 +2,6 @@ import { generateKeyPairSync, sign as signBytes } from 'node:crypto'
 import { inspect } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { generateJwtKey, issueJwt, JWT_CLASS, jwtValidator, publicJwtKey } from '@mosaik/core/jwt'
-import { silentLogger } from '@mosaik/core'
 import type { JwtIssueOptions } from '@mosaik/core/jwt'
 import { algorithms, claimsOf, holder, issue, judge, key, now, other, peer, refused, sign, signRaw } from './jwt-kit.ts'
 
@@ -77,7 +76,7 @@ describe('issuing and validating', () => {
       exp: 1_900_000_090.001,
       role: ['a', { b: null }],
     })
-    expect(judge({}, ticket.data, { now: now + 20 })).toBe(now + 90_001)
+    expect(judge({ audiences: ['you'] }, ticket.data, { now: now + 20 })).toBe(now + 90_001)
   })
 
   it('has defaults that its own validator accepts, by the system clock', () => {
@@ -151,14 +150,15 @@ describe('refusals', () => {
     }
   })
 
-  it('audiences: a validator that names none warns once when it accepts a token made for one', () => {
-    const warnings: string[] = []
-    const logger = { ...silentLogger, warn: (...args: unknown[]) => void warnings.push(args.join(' ')) }
-    const [open, strict] = [jwtValidator({ keys: [key] }), jwtValidator({ keys: [key], audiences: ['shop'] })]
-    open.validate(issue(), { ...holder, logger })
-    expect(warnings).toEqual([])
-    for (const validator of [open, open, strict]) validator.validate(issue({ audience: 'shop' }), { ...holder, logger })
-    expect(warnings).toEqual([expect.stringMatching(/made for .*`audiences`.*shop/)])
+  it('audiences: a validator that names none refuses every token that has aud', () => {
+    expect(judge({}, issue())).toBe(now + 3_600_000)
+    for (const aud of ['shop', ['shop'], [], ''])
+      expect(refused(() => judge({}, issue({ claims: { aud } })))).toEqual({ reason: 'wrong-audience', claim: 'aud' })
+  })
+
+  it('audiences: the old signature as id keeps the signature, and so the ids of groups', () => {
+    const { signature } = jwtValidator({ keys: [key] })
+    expect(jwtValidator({ id: signature, keys: [key], audiences: ['shop'] }).signature).toBe(signature)
   })
 
   it('exp: required unless allowNonExpiring; the expiration is the first invalid millisecond', () => {

@@ -36,8 +36,11 @@ import { decodeStatement, encodeStatement } from './wire/statement.ts'
  */
 export async function createDiscovery(endpoint: Endpoint, options?: DiscoveryOptions): Promise<Discovery> {
   const config = readOptions(options)
-  const node = new DiscoveryNode(endpoint, config)
   warnUnknownOptions(endpoint.logger, DISCOVERY, options)
+  const table = config.dht?.table
+  for (const address of config.bootstrap) endpoint.assertMayReach?.('bootstrap', address)
+  for (const target of table?.kind === 'public' ? ['public'] : (table?.bootstrap ?? [])) endpoint.assertMayReach?.('dht', target)
+  const node = new DiscoveryNode(endpoint, config)
   try {
     await withoutContext(() => node.start())
   } catch (error) {
@@ -121,8 +124,9 @@ class DiscoveryHandle implements Discovery {
 
   dial(...addresses: string[]): void {
     this.#assertOpen('dial')
-    this.#hasDialled = true
     const checked = addresses.map((address, i) => checkDialTarget(`addresses[${i}]`, address))
+    for (const address of checked) this.endpoint.assertMayReach?.('the address', address)
+    this.#hasDialled = true
     for (const address of checked)
       if (splitAddress(address).peerId !== this.endpoint.id) withoutContext(() => this.#node.connector.dial(address))
   }

@@ -79,6 +79,8 @@ export interface NodeFacts {
   readonly addresses: readonly string[]
   /** True if the node knows a public address or a relay for itself. */
   readonly isOnline: boolean
+  /** True if the node listens on loopback only because it has no network secret. Missing otherwise, and before release 0.14. */
+  readonly isLoopbackByDefault?: boolean
 }
 
 /** A connection to a peer that has been verified to belong to this network. */
@@ -231,7 +233,7 @@ export interface GroupReport {
   readonly isDurable: boolean
   /** A digest of the current policies of the validators that have an `id`. Missing without one, and before release 0.9. */
   readonly policy?: string | undefined
-  /** Why this member has skipped its latest snapshot. Missing if it has not, and before release 0.9. */
+  /** A note that this member has skipped its latest snapshot; its log has the error. Missing if it has not, and before release 0.9. */
   readonly snapshotError?: string | undefined
   /** Size of the files of a state machine on disk, in bytes. Missing for other groups. */
   readonly stateBytes?: number | undefined
@@ -372,7 +374,7 @@ export interface WarningReport {
   readonly level: 'warning' | 'error'
   /** The component that logged the warning or error, for example `mosaik:discovery`. */
   readonly component: string | undefined
-  /** Text of the latest occurrence. */
+  /** Text of the latest occurrence. Errors and the messages of schemas are only in the node's log. */
   readonly text: string
   readonly count: number
   /** Time of the latest occurrence, in ms since the epoch. */

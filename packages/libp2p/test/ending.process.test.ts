@@ -8,7 +8,7 @@ import { latencyBound } from '../../../tools/test/time.ts'
  */
 const PROGRAM = `
   import { createEndpoint } from '@mosaik/libp2p'
-  const options = { listen: ['/ip4/127.0.0.1/udp/0/quic-v1'], zeroConfig: true, mdns: false, mainlineNodes: ['127.0.0.1:1'] }
+  const options = { secret: false, listen: ['/ip4/127.0.0.1/udp/0/quic-v1'], zeroConfig: true, mdns: false, mainlineNodes: ['127.0.0.1:1'] }
   const endpoint = await createEndpoint('ending', options)
   await endpoint.rendezvous.join({ kind: 'private', bootstrap: [], serve: true })
   await endpoint.close()

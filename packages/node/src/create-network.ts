@@ -1,7 +1,8 @@
-import { type Endpoint, createMetrics, MosaikError } from '@mosaik/core'
+import { createMetrics, type Endpoint, MosaikError, silentLogger } from '@mosaik/core'
 import {
   check,
-  EXPOSURE_IS_KNOWN,
+  isOnThisMachine,
+  LISTEN_IS_DEFAULT,
   mustAwait,
   systemEnvironment,
   systemMemory,
@@ -12,7 +13,7 @@ import { systemDisk } from '@mosaik/core/system'
 import { createEndpoint, type EndpointOptions } from '@mosaik/libp2p'
 import { SignalCloser } from './close-on-signal.ts'
 import { openDataDirectory } from './data-directory.ts'
-import { ignoredVariables, suspectSettings, withEnvironment, withGroupVariables } from './environment.ts'
+import { assertSecretIsUsed, ignoredVariables, suspectSettings, withEnvironment, withGroupVariables } from './environment.ts'
 import { describeLimits, memoryLimits } from './memory-limit.ts'
 import { buildNetwork } from './network.ts'
 import { discoveryOptions, groupsOptions, NETWORK } from './options.ts'
@@ -48,11 +49,11 @@ async function openEndpoint(name: string, options: NetworkOptions, isClient: boo
   }
   const { listen, bootstrap = [] } = options
   const onFreePorts = isClient ? { ...settings, announce: [] } : settings
-  const ports = [bootstrap].flat().map((address) => /^[^/]+:(\d+)$/.exec(address)?.[1])
-  const port = listen === undefined && !isClient ? ports.find((each) => each !== undefined) : undefined
+  const first = listen === undefined && !isClient ? [bootstrap].flat().find((address) => /^[^/]+:\d+$/.test(address)) : undefined
+  const port = first?.split(':').at(-1)
   if (listen === undefined && port === undefined) return { endpoint: await createEndpoint(name, onFreePorts), taken: [] }
   try {
-    return { endpoint: await createEndpoint(name, port === undefined ? settings : { ...settings, listen: [port] }), taken: [] }
+    return { endpoint: await createEndpoint(name, first === undefined ? settings : onPortOf(first, settings)), taken: [] }
   } catch (error) {
     if (!MosaikError.is(error, 'ERR_LISTEN') || (listen !== undefined && !isClient)) throw error
     const given = [listen ?? []].flat().map(String)
@@ -62,6 +63,14 @@ async function openEndpoint(name: string, options: NetworkOptions, isClient: boo
     else endpoint.logger.info('port %s of the bootstrap address is not available, so this node listens on free ports', port)
     return { endpoint, taken: taken.map(onThisMachine) }
   }
+}
+
+/** Listens on the port of a bootstrap address. Without `secret`, it does so on 127.0.0.1, and on any other loopback address that it names. */
+function onPortOf(address: string, settings: EndpointOptions): EndpointOptions {
+  const port = address.slice(address.lastIndexOf(':') + 1)
+  if ('secret' in settings) return { ...settings, listen: [port] }
+  const named = /^[\d[]/.test(address) && isOnThisMachine(address) ? [address] : []
+  return { ...settings, listen: [...new Set([`127.0.0.1:${port}`, ...named])], ...{ [LISTEN_IS_DEFAULT]: true } }
 }
 
 /** Keeps the interface of a listen address. A Unix socket has no port, so loopback TCP replaces it. */
@@ -83,7 +92,7 @@ function onThisMachine(address: string): string {
  * Starts a node. Resolves as soon as the node is listening; it continues to discover peers in the background.
  *
  * Rejects with:
- * - `ERR_INVALID_OPTION` for an invalid option or environment variable;
+ * - `ERR_INVALID_OPTION` for an invalid option or environment variable, or if one leads beyond this machine without `secret`;
  * - `ERR_LISTEN` if an address of `listen` cannot be bound, unless the node is a client and a free port can;
  * - `ERR_STORAGE` if `dataDir` cannot be used, or if other users can write to the directory that `zeroConfig` uses;
  * - `signal.reason` on abort.
@@ -100,6 +109,8 @@ const ofNetwork = mustAwait('createNetwork', [
 
 async function start(name: string, given: NetworkOptions | undefined): Promise<Network> {
   const env = environmentOf(check.options('options', given))
+  warnUnknownOptions(silentLogger, NETWORK, given) // refuses a misspelt secret before a port opens; the warnings need the endpoint
+  if (given?.env !== false) assertSecretIsUsed(given ?? {}, env ?? systemEnvironment())
   const options = env === undefined ? (given ?? {}) : withEnvironment(given ?? {}, env)
   const { closeOnSignal = false, zeroConfig = false, inspect } = options
   using starting = whileStarting(check.having('signal', options.signal, ['throwIfAborted', 'addEventListener']))
@@ -128,7 +139,6 @@ async function start(name: string, given: NetworkOptions | undefined): Promise<N
     endpoint.logger.info('%s', describeLimits(limits, memory, completed.memoryLimit !== undefined))
     for (const line of ignoredVariables(env, systemEnvironment(), used)) endpoint.logger.warn('%s', line)
     for (const line of suspectSettings(name, used, systemEnvironment())) endpoint.logger.warn('%s', line)
-    if (isExposedUnawares(options)) endpoint.logger.warn(EXPOSED)
     const layers = {
       discovery: discoveryOptions({ discovery, bootstrap: opened.taken }),
       streams,
@@ -154,16 +164,6 @@ async function start(name: string, given: NetworkOptions | undefined): Promise<N
     await data?.close()
     throw error
   }
-}
-
-const EXPOSED =
-  "this node listens on every interface, so anyone who reaches this machine and knows the network's name can join; " +
-  "zeroConfig: 'machine' limits only the search for peers. Set listen: ['127.0.0.1:0'], or a secret"
-
-/** Returns true if the options suggest a network on one machine, but other machines can join it. */
-function isExposedUnawares(options: NetworkOptions): boolean {
-  const { zeroConfig, listen, secret, bootstrap } = options
-  return zeroConfig === 'machine' && listen === undefined && !secret && !bootstrap?.length && !(EXPOSURE_IS_KNOWN in options)
 }
 
 function environmentOf({ env = false }: NetworkOptions): Environment | undefined {

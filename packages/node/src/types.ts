@@ -54,7 +54,10 @@ export interface NetworkOptions {
    * To change the secret of a running network, pass a list of the old and the new secret for a while. `[secret, false]`
    * also admits nodes without a secret.
    *
-   * Default: no secret, so knowing the network's name is enough to join.
+   * `false` admits anyone who knows the network's name.
+   *
+   * Without this option, the node stays on its machine: it listens on loopback, dials nothing else, and refuses every
+   * option that leads further.
    */
   secret?: NetworkSecret
   /**
@@ -85,7 +88,8 @@ export interface NetworkOptions {
   secretKey?: SecretKey
   /**
    * Addresses to listen on. Each is a multiaddr, a port (`'4001'`) or `'ip:port'`. The last two forms listen with both
-   * QUIC and TLS. Default: QUIC and TLS on every interface (IPv4 and IPv6), on free ports.
+   * QUIC and TLS. Default: QUIC and TLS on free ports of every interface (IPv4 and IPv6), or of
+   * 127.0.0.1 without `secret`.
    */
   listen?: readonly string[]
   /**
@@ -112,8 +116,7 @@ export interface NetworkOptions {
    *
    * The environment variable `MOSAIK_ZERO_CONFIG` limits how far the search may reach.
    *
-   * Neither limits who can connect: by default, a node listens on every interface. Set `secret`, or
-   * `listen: ['127.0.0.1:0']`. A node with `'machine'` and none of `secret`, `listen` and `bootstrap` logs a warning.
+   * `'lan'` and `'internet'` need the option `secret`.
    */
   zeroConfig?: ZeroConfig
   /**

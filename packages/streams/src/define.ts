@@ -1,5 +1,5 @@
 import { type DatumWithInput, deriveId, type ExtraInput, MosaikError, uniqueId } from '@mosaik/core'
-import { check } from '@mosaik/core/internal'
+import { check, refuseGuards } from '@mosaik/core/internal'
 import { resolveDefinition } from './config.ts'
 import type { StreamDefinitionParts } from './config.ts'
 import type { PubSubDef, StreamDef, StreamDefaults } from './types.ts'
@@ -9,8 +9,6 @@ import type { PubSubDef, StreamDef, StreamDefaults } from './types.ts'
  * this package in a process share it.
  */
 const PARTS: unique symbol = Symbol.for('mosaik.stream') as never
-/** The hidden property for a third argument of `definePubSub`, which takes no options. */
-const IGNORED: unique symbol = Symbol.for('mosaik.pubsub.ignored') as never
 
 /**
  * Defines a stream by its name and type. The name identifies the stream on all nodes, so define the stream once and
@@ -45,17 +43,16 @@ export function defineStream<T, Input = never>(
  * and the stream has the name `pubsub:<name>`. A channel admits every node of the network. Throws `ERR_INVALID_OPTION`.
  */
 export function definePubSub<T, Input = never>(name: string, type?: DatumWithInput<T, Input>): PubSubDef<T, ExtraInput<T, Input>>
-export function definePubSub(name: string, type?: DatumWithInput<unknown, never>, ignored?: unknown): PubSubDef<unknown> {
-  const definition = { name, stream: defineStream(`pubsub:${check.text<string>('name', name, { max: 1_000 })}`, type) }
-  return Object.freeze(Object.defineProperty(definition, IGNORED, { value: ignored }))
+export function definePubSub(name: string, type?: DatumWithInput<unknown, never>, options?: unknown): PubSubDef<unknown> {
+  refuseRestrictions('definePubSub', options)
+  return Object.freeze({ name, stream: defineStream(`pubsub:${check.text<string>('name', name, { max: 1_000 })}`, type) })
 }
 
-/** Whether a program has tried to restrict a `PubSub`, in its definition or in `options`. */
-export function asksForRules(definition: PubSubDef<unknown>, options: unknown): boolean {
-  const given = [options, (definition as { [IGNORED]?: unknown })[IGNORED], streamPartsOf(definition.stream).defaults]
-  return (given as (StreamDefaults<unknown> | undefined)[])
-    .flatMap((each) => [each, each?.producer, each?.consumer])
-    .some((each) => (each?.requireTicket ?? each?.require) !== undefined)
+/** Throws `ERR_INVALID_OPTION` if a program tries to restrict a `PubSub`, with options in the form of a stream's. */
+export function refuseRestrictions(call: string, options: unknown): void {
+  const { producer, consumer } = (options ?? {}) as StreamDefaults<unknown>
+  for (const each of [options, producer, consumer])
+    refuseGuards(call, each, 'it admits every node of the network, so use a stream or a Topic')
 }
 
 /** Returns the codec and defaults of a definition. Throws `ERR_INVALID_OPTION` unless `defineStream` created it. */

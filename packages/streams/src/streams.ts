@@ -1,10 +1,10 @@
 import { type ByteStream, CloseReasons, createLink, type Duration, MosaikError, type PeerId, type StreamId } from '@mosaik/core'
-import { check, createClosing, onPolicyChange, type OptionNames, warnOnce, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
+import { check, createClosing, onPolicyChange, type OptionNames, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
 import { createPeerRoster, type Discovery, type PeerEntry, type PeerFollower, type PeerRoster } from '@mosaik/discovery'
 import { sameContent } from '@mosaik/discovery/internal'
 import { closeLimit, consumerSettings, producerSettings, type PubSubHooks, resolveBackoff } from './config.ts'
 import { StreamConsumer } from './driver/consumer/consumer.ts'
-import { asksForRules, defineStream, streamPartsOf } from './define.ts'
+import { refuseRestrictions, defineStream, streamPartsOf } from './define.ts'
 import { AwaitedPeers } from './driver/awaited-peers.ts'
 import { ENVELOPE, StreamPubSub } from './driver/pub-sub.ts'
 import { SubscriptionAcceptor } from './driver/producer/acceptor.ts'
@@ -144,25 +144,21 @@ class NodeStreams implements Streams, PeerFollower {
     return consumer as Consumer<T>
   }
 
-  pubSub<T, Input>(definition: PubSubDef<T, Input>, ignored?: unknown): PubSub<T, Input> {
+  pubSub<T, Input>(definition: PubSubDef<T, Input>, options?: unknown): PubSub<T, Input> {
     this.#assertOpen('publish or subscribe')
     if (definition?.stream === undefined)
       throw new MosaikError('ERR_INVALID_OPTION', 'the argument of pubSub must be a result of definePubSub(name)')
-    const { codec } = streamPartsOf(definition.stream)
+    const { codec, defaults } = streamPartsOf(definition.stream)
     const { id, name } = definition.stream
-    if (asksForRules(definition as PubSubDef<unknown>, ignored))
-      warnOnce(
-        this.#context.logger,
-        `${name} ignores require and requireTicket, and admits everybody in the network; to restrict it, use a stream or a Topic`,
-      )
+    for (const each of [options, defaults]) refuseRestrictions('pubSub', each)
     const open = (): StreamPubSub => {
       const envelopes = defineStream(name, ENVELOPE) as StreamDef<unknown>
       return new StreamPubSub({
         context: this.#context,
         name,
         codec,
-        produce: (options, hooks) => this.produce(envelopes, options, hooks) as StreamProducer,
-        consume: (options, hooks) => this.consume(envelopes, options, hooks),
+        produce: (own, hooks) => this.produce(envelopes, own, hooks) as StreamProducer,
+        consume: (own, hooks) => this.consume(envelopes, own, hooks),
         onClose: () => this.#pubSubs.delete(id),
       })
     }

@@ -25,7 +25,7 @@ export const context: ProgramCommand<ContextFlags> = {
     if (action === 'ls') {
       for (const [each, variables] of Object.entries(saved.contexts)) {
         const hasSecret = 'MOSAIK_SECRET' in variables
-        const closed = 'MOSAIK_NETWORK_SECRET' in variables && { hasNetworkSecret: true }
+        const closed = (variables['MOSAIK_NETWORK_SECRET']?.trim() ?? 'none') !== 'none' && { hasNetworkSecret: true }
         output.value({ name: each, isCurrent: each === saved.current, variables: withoutSecrets(variables), hasSecret, ...closed })
       }
       return list(saved, screen)

@@ -11,11 +11,6 @@ interface ServeOptions extends SqlServeFlags {
   readonly setup?: string
 }
 
-const ON_THIS_MACHINE = /^\/(?:ip4\/127\.|ip6\/::1\/|unix\/)/
-const OPEN =
-  "the database %s has no secret, so anyone who reaches this machine and knows the network's name can read and change it; " +
-  'set MOSAIK_NETWORK_SECRET, or listen only on loopback, as with --listen 127.0.0.1:4001'
-
 export const serve: ProgramCommand<ServeOptions> = {
   name: 'serve',
   description: 'Runs a replica of databases without an application. It stores them in MOSAIK_DATA_DIR.',
@@ -29,7 +24,7 @@ export const serve: ProgramCommand<ServeOptions> = {
     new Option('--sql-restore <file>', 'a backup or SQLite file with which a new SQLite database starts'),
   ],
   async main({ options, output, signal, logger, connect }) {
-    const { networkId, names, peers, listen, networkSecretText, collectionSecret: secret } = options
+    const { networkId, names, peers, collectionSecret: secret } = options
     if (names.length === 0 && options.sql === undefined)
       throw invalidOption('no database was specified; give its name, or --sql with a port')
     if (networkId === undefined) throw invalidOption('no network was specified; give its name with --network-id or MOSAIK_NETWORK_ID')
@@ -39,11 +34,9 @@ export const serve: ProgramCommand<ServeOptions> = {
     const screen = createScreen(output, options)
     // With the option `bootstrap`, the node listens on the port that the others dial, as an application does.
     const { network, metricsUrl } = await connect({ client: false, bootstrap: peers, discovery: { bootstrap: [] } })
-    const isOpen = networkSecretText === undefined && (listen.length === 0 || !listen.every((address) => ON_THIS_MACHINE.test(address)))
     // Nothing is awaited before the databases are open, because until then /readyz would report a ready node.
     const databases = names.map((name) => {
       const given = { ...(secret !== undefined && { secret }), ...setup?.options?.(name), client: false }
-      if (isOpen && given.secret === undefined && [given.requireTicket ?? []].flat().length === 0) logger.warn(OPEN, name)
       return network.database(name, given)
     })
     await using sql = openSqlServer?.(network)

@@ -1,6 +1,7 @@
 import { Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
 import type { CollectionKind } from '@mosaik/collections/internal'
 import { type Clock, sleep, type Watch } from '@mosaik/core'
+import { secretOfTexts } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
 import { accessible, withFullName } from '../data/collections/find.ts'
@@ -29,9 +30,10 @@ export const ui: ProgramCommand<UiFlags> = {
   description: 'Serves a live page of the whole network, by default only to this machine.',
   flags: [
     new Option('--port <number>', 'port to listen on; 0 for a free one').argParser(wholeNumber(0)).default(8080),
-    new Option('--host <address>', 'address to listen on; unless it is loopback, the page requires a token, which is printed').default(
-      '127.0.0.1',
-    ),
+    new Option(
+      '--host <address>',
+      'address to listen on; beyond loopback, or with a network secret or --setup, the page requires a token, which is printed',
+    ).default('127.0.0.1'),
     new Option('--write', 'allow the page to change collections').default(false),
   ],
   async main(run) {
@@ -58,10 +60,12 @@ export const ui: ProgramCommand<UiFlags> = {
     const view = { network: options.networkId ?? '', canWrite: options.write, overview, trends, clock }
     const [shown, done] = [overviewHandlers(view), networkHandlers({ network, overview, cache })]
     const handlers = { events: { ...shown.events, ...done.events }, values: shown.values, writes: done.writes }
-    await using server = await serveUi({ host: options.host, port: options.port, canWrite: options.write, script: pageScript(), handlers })
+    const isPrivileged = Boolean(secretOfTexts(options.networkSecretText, options.previousNetworkSecretText)) || client.setup !== undefined
+    const { host, port } = options
+    await using server = await serveUi({ host, port, canWrite: options.write, isPrivileged, script: pageScript(), handlers })
     output.event('listening', { url: server.url, canWrite: options.write })
     output.say(`open ${server.url}`)
-    if (server.needsToken)
+    if (server.isExposed)
       logger.warn('the page and its token are sent unencrypted; a tunnel is safer: ssh -L %d:localhost:%d HOST', server.port, server.port)
     await refreshForever(monitor, trends, server.viewers, signal, clock)
   },

@@ -5,7 +5,8 @@ import type { Finding } from './types.ts'
 
 const HELP: Readonly<Record<string, string>> = {
   ERR_DIFFERENT_NETWORK: 'compare --network-id with the name that the other program uses, letter by letter',
-  ERR_UNREACHABLE: 'is the process running, and does the firewall allow this port? QUIC needs UDP; try the /tcp/ address as well',
+  ERR_UNREACHABLE:
+    'is the process running, and does the firewall allow this port? QUIC needs UDP; try the /tcp/ address as well. A node without a network secret listens only on loopback',
   ERR_TIMEOUT: 'the node responds too slowly or not at all: check its process, and firewalls that drop packets',
   ERR_CLOCK_SKEW: 'set the clocks of both machines by NTP',
   ERR_INVALID_OPTION: 'give an address as `mosaik-bootstrap` prints it, like /ip4/192.0.2.1/udp/4001/quic-v1',

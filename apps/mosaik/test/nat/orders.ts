@@ -9,6 +9,7 @@ const { role, ...options } = JSON.parse(process.argv[2] ?? '{}')
 const logger = { debug: (): void => {}, info: (): void => {}, warn: log, error: log }
 const network = await createNetwork('orders', {
   ...options,
+  secret: false,
   listen: ['4001'],
   zeroConfig: false,
   discovery: { about: { label: role } },

@@ -59,7 +59,7 @@ describe('on loopback', () => {
     expect(policy).toContain("frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'")
     expect(page.body).toContain('<script type="module" src="page.js">')
     expect(await ask(`${url}page.js`)).toMatchObject({ status: 200, body: 'run()' })
-    expect(server.needsToken).toBe(false)
+    expect(server.isExposed).toBe(false)
   })
 
   it.each([

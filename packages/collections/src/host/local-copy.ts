@@ -1,6 +1,6 @@
 import { createWatch, mapWatch, MosaikError, shortId, sleep } from '@mosaik/core'
 import type { Clock, Endpoint, Logger, Metrics, PeerId, Prng, StoreId, WaitOptions, Watch, WatchSource } from '@mosaik/core'
-import { type Broadcast, componentLogger, createBroadcast, MAX_UNMEASURED, timeSlice } from '@mosaik/core/internal'
+import { type Broadcast, componentLogger, createBroadcast, logOnly, MAX_UNMEASURED, timeSlice } from '@mosaik/core/internal'
 import type { ApplyContext, CallOptions, LineageId } from '@mosaik/raft'
 import { lazyArray } from '../logic/structures/lazy-array.ts'
 import type { Part } from '../logic/values/element.ts'
@@ -451,7 +451,7 @@ export class LocalCopy<State> {
       'collection %s has a %s that is not valid for the types of this node; give all nodes the same definition, and raise its `version` when types change. The data is kept, and further mismatches of this kind are counted but not logged. Cause: %s',
       this.publicName,
       part,
-      reason,
+      logOnly(reason),
     )
   }
 

@@ -44,7 +44,7 @@ export interface JwtValidatorOptions {
   keys: readonly JwtKey[]
   /** Accepted values of `iss`. Default: `iss` is not checked. */
   issuers?: readonly string[]
-  /** Accepted values of `aud`. If `aud` is an array, one of its elements must match. Default: `aud` is not checked. */
+  /** Accepted values of `aud`. If `aud` is an array, one of its elements must match. Default: a token that has `aud` is refused. */
   audiences?: readonly string[]
   /**
    * Required value of the `sub` claim. With or without this option, `sub` must be the peer id of the ticket's holder.

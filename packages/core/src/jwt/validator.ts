@@ -3,7 +3,6 @@ import type { CanonicalValue, TicketHolder, TicketValidator, UniqueId, Updatable
 import { check } from '../check/options.ts'
 import { type FixedValidator, identified } from '../ticket/updatable.ts'
 import { algorithms } from './algorithms.ts'
-import { readClaims } from './claims.ts'
 import { copyJsonClaims, isObject } from './json.ts'
 import { listedKey } from './key-set.ts'
 import type { VerifyingKey } from './keys.ts'
@@ -66,31 +65,11 @@ function checkKeys(keys: GivenOptions['keys'] | undefined): readonly VerifyingKe
 }
 
 function fixedValidator(keys: readonly VerifyingKey[], policy: Policy): FixedValidator<GivenOptions> {
-  let hasWarned = false
-  /**
-   * Warns once if a token names its audience (the services that it is meant for) but the option `audiences` is not set.
-   * Without that option, the validator also accepts tokens that are meant for other services, which is rarely intended.
-   */
-  const warnOfAudience = (payload: Readonly<Record<string, unknown>>, { logger }: TicketHolder): void => {
-    if (policy.audiences !== undefined || hasWarned || logger === undefined) return
-    const { audiences } = readClaims(payload)
-    if (audiences.length === 0) return
-    hasWarned = true
-    logger.warn(
-      'accepted a token that was made for %s without checking that audience; give jwtValidator `audiences`, or it accepts tokens for any service',
-      quoteForLog(audiences),
-    )
-  }
   return {
     class: JWT_CLASS,
     signature: signatureOf(keys, policy),
     secret: keys.some((key) => key.secret),
-    validate: (data: Uint8Array, holder: TicketHolder) => {
-      const payload = verifiedPayload(keys, data)
-      const expiration = enforcePolicy(policy, payload, holder)
-      warnOfAudience(payload, holder)
-      return expiration
-    },
+    validate: (data: Uint8Array, holder: TicketHolder) => enforcePolicy(policy, verifiedPayload(keys, data), holder),
     changed: (changes) => {
       checkNames(changes)
       return fixedValidator('keys' in changes ? checkKeys(changes.keys) : keys, checkPolicy({ ...policy, ...changes } as GivenOptions))

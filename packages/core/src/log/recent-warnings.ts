@@ -1,13 +1,13 @@
-import { format } from 'node:util'
 import type { Clock } from '../time/clock.ts'
 import { type Logger, silentLogger, aliasLogger, ownLogger } from './logger.ts'
+import { loggedArguments, reportedWarning } from './reported-text.ts'
 
 /** Summarizes the warnings or errors that were logged with the same format string. */
 export interface LoggedWarning {
   readonly level: 'warning' | 'error'
   /** The component that logged it, as in `mosaik:discovery`. */
   readonly component: string | undefined
-  /** First line of the latest occurrence, at most 2000 characters. */
+  /** First line of the latest occurrence, at most 2000 characters, without the text of errors and of schemas' messages. */
   readonly text: string
   /** Number of occurrences in the last hour (the window is accurate to five minutes). */
   readonly count: number
@@ -20,7 +20,6 @@ const HOUR_MS = 3_600_000
 const PERIOD_MS = HOUR_MS / 12
 /** Maximum number of distinct warnings that are remembered. The least recently logged one is evicted first. */
 const MAX_KINDS = 100
-const MAX_TEXT = 2_000
 
 interface Kind {
   readonly level: LoggedWarning['level']
@@ -38,10 +37,10 @@ interface Kind {
 export function rememberWarnings(logger: Logger, clock: Clock): { readonly logger: Logger; warnings(): readonly LoggedWarning[] } {
   const kinds = new Map<string, Kind>()
   const remember = (level: LoggedWarning['level'], component: string | undefined, args: readonly unknown[]): void => {
-    const key = `${level} ${component} ${String(args[0])}`
+    const key = `${level} ${component} ${typeof args[0] === 'string' ? args[0] : ''}`
     const now = clock.now()
     const kind = kinds.get(key) ?? { level, component, text: '', lastAt: now, counts: new Map<number, number>() }
-    kind.text = firstLine(textOf(args))
+    kind.text = reportedWarning(args)
     kind.lastAt = now
     const period = Math.floor(now / PERIOD_MS)
     kind.counts.set(period, (kind.counts.get(period) ?? 0) + 1)
@@ -56,11 +55,11 @@ export function rememberWarnings(logger: Logger, clock: Clock): { readonly logge
       info: inner.info.bind(inner),
       warn: (...args) => {
         remember('warning', component, args)
-        inner.warn(...args)
+        inner.warn(...loggedArguments(args))
       },
       error: (...args) => {
         remember('error', component, args)
-        inner.error(...args)
+        inner.error(...loggedArguments(args))
       },
       forComponent: (name) => remembering(inner.forComponent?.(name) ?? inner, name),
     })
@@ -85,16 +84,4 @@ export function rememberWarnings(logger: Logger, clock: Clock): { readonly logge
 function forgetOld({ counts }: Kind, now: number): number {
   for (const period of counts.keys()) if (Math.abs(period * PERIOD_MS - now) > HOUR_MS) counts.delete(period)
   return counts.size
-}
-
-function textOf(args: readonly unknown[]): string {
-  try {
-    return format(...args)
-  } catch {
-    return String(args[0]) // A handler may throw a value whose getters throw.
-  }
-}
-
-function firstLine(text: string): string {
-  return text.slice(0, MAX_TEXT).split('\n', 1)[0] as string
 }

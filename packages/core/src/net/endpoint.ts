@@ -121,6 +121,10 @@ export interface Endpoint extends AsyncDisposable {
   readonly program?: ProgramInfo
   /** @internal True if the endpoint neither listens nor looks for peers by itself. */
   readonly isUnreachable?: boolean
+  /** @internal True if the endpoint listens on loopback only because it has no network secret. */
+  readonly isLoopbackByDefault?: boolean
+  /** @internal Throws `ERR_INVALID_OPTION` if only a network secret would let it reach `target`: an address, or `'public'` for that DHT. */
+  assertMayReach?(option: string, target: string): void
   /** @internal True if the endpoint looks for peers by itself, and may find one. */
   readonly isSearching?: boolean
   /** Detects the exit of peers on the same machine. Undefined if the system cannot prove that a process has exited. */

@@ -5,6 +5,7 @@ import {
   deadline,
   HeldTickets,
   isBytes,
+  logOnly,
   optionNames,
   renderError,
   renewTickets,
@@ -62,7 +63,7 @@ export async function keepTicket(
     if (current.isNew) ticket.set(current.copy)
   }
   const failed = (error: unknown, delay: number): void =>
-    logger.warn('cannot renew a ticket, so peers refuse this node once it expires; retrying in %d ms: %s', delay, (error as Error).message)
+    logger.warn('cannot renew a ticket, so peers refuse this node once it expires; retrying in %d ms: %s', delay, logOnly(error))
   const ended = renewTickets({ clock, prng, held, renew, failed }, signal).finally(() => {
     if (!closed.aborted) held.withdraw()
     ticket.close()

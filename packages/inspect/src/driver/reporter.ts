@@ -1,13 +1,13 @@
 import type { CollectionDescription } from '@mosaik/collections/internal'
 import { type ConnectionInfo, type GroupId, isPeerId, MosaikError, type PeerId } from '@mosaik/core'
-import { deadline, policyDigest, scalarOptions } from '@mosaik/core/internal'
+import { deadline, policyDigest, reportedText, scalarOptions } from '@mosaik/core/internal'
 import type { StoreSpace } from '@mosaik/raft'
 import type { GroupDescription } from '@mosaik/raft/internal'
 import type { Streams } from '@mosaik/streams'
 import { functionReports } from '../logic/calls.ts'
 import type { EventHistory } from '../logic/event-history.ts'
 import { MAX_ITEMS, MAX_REPORT_DETAILS, MAX_REPORT_STORES, MAX_REPORT_TEXT } from '../logic/limits.ts'
-import { withoutCallDetails, withoutGroupNames } from '../logic/withheld-names.ts'
+import { withoutFunctionName, withoutGroupNames } from '../logic/withheld-names.ts'
 import type {
   ClientReport, CollectionReport, DatabaseReport, DiskReport, FunctionReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic,
 } from '../report.ts' // prettier-ignore
@@ -43,7 +43,7 @@ export class NodeReporter {
     const { databases, clientOf } = this.#databases()
     const memory = collections.describeMemory?.()
     const undialable = discovery.undialable?.slice(0, MAX_ITEMS.links) ?? []
-    const warnings = (discovery.endpoint.warnings?.() ?? []).map((warning) => withoutCallDetails(warning, this.#areNamesShown))
+    const warnings = discovery.endpoint.warnings?.() ?? []
     return {
       at: clock.now(),
       node: this.#facts(),
@@ -57,7 +57,7 @@ export class NodeReporter {
       ...(clientOf.length > 0 && { clientOf }),
       ...(memory !== undefined && { memory }),
       ...(discovery.urgentTicket !== undefined && { ticket: discovery.urgentTicket }),
-      warnings: this.#areNamesShown ? warnings : withoutGroupNames(warnings, groups.describe()),
+      warnings: this.#areNamesShown ? warnings : withoutGroupNames(warnings.map(withoutFunctionName), groups.describe()),
       disks,
       ...(unopenedStores !== undefined && { unopenedStores }),
       history: this.#history
@@ -79,6 +79,7 @@ export class NodeReporter {
       platform: label === undefined ? undefined : endpoint.program?.platform,
       addresses: endpoint.addresses,
       isOnline: endpoint.online.value,
+      ...(endpoint.isLoopbackByDefault === true && { isLoopbackByDefault: true }),
     }
   }
 
@@ -119,7 +120,7 @@ export class NodeReporter {
     }))
   }
 
-  #group({ name, store, voters, members, snapshotError, ...group }: GroupDescription): GroupReport {
+  #group({ name, store, voters, members, missing, snapshotError, ...group }: GroupDescription): GroupReport {
     return {
       ...group,
       name: this.#named(name),
@@ -133,7 +134,8 @@ export class NodeReporter {
         rulesVersion,
         reason,
       })),
-      ...(snapshotError !== undefined && { snapshotError: this.#named(snapshotError) ?? 'its own log says why' }),
+      missing: missing && reportedText(missing),
+      ...(snapshotError !== undefined && { snapshotError: 'its own log says why' }),
       omittedMembers: 0,
       voters,
       mayLose: voters.up - voters.needed,
@@ -152,7 +154,7 @@ export class NodeReporter {
       const collections = largest(limit).map((collection) => this.#collection(collection))
       if (client === undefined) databases.push({ ...database, collections, ...(collections.length === limit && { isCutShort: true }) })
       else {
-        const missing = client.missing && (this.#named(client.missing) ?? 'it is not ready, and its own log says why')
+        const missing = client.missing && (this.#named(reportedText(client.missing)) ?? 'it is not ready, and its own log says why')
         const policy = policyDigest([description.options.requireTicket ?? []].flat(), database.group)
         clientOf.push({ name: database.name, group: database.group, replica: client.replica, missing, policy, collections })
       }

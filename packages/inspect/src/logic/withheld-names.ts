@@ -32,17 +32,10 @@ export function withoutGroupNames(
   })
 }
 
-/** Matches the warning about a failed call. The first group ends before the error that the implementation threw. */
-const FAILED_CALL = /^(function .*? failed in a call from \w+):.*/s
 /** Matches a function's name in a warning. If none of the known phrases follows, it matches the rest of the text. */
 const FUNCTION_NAME = /(?<=\bfunction )(?!of a condition ).*?(?= failed in a call | (?:still )?has \d| closes with | threw, |$)/s
 
-/**
- * Removes the error from a warning about a failed call, because an error often quotes the call's input. Also removes
- * the name from a warning about a function, unless names are shown.
- */
-export function withoutCallDetails(warning: LoggedWarning, areNamesShown: boolean): LoggedWarning {
-  if (warning.component !== 'mosaik:functions') return warning
-  const text = warning.text.replace(FAILED_CALL, "$1; the error is in the handler's log")
-  return { ...warning, text: areNamesShown ? text : text.replace(FUNCTION_NAME, '…') }
+/** Removes the name from a warning about a function, for a node that is configured not to reveal names. */
+export function withoutFunctionName(warning: LoggedWarning): LoggedWarning {
+  return warning.component === 'mosaik:functions' ? { ...warning, text: warning.text.replace(FUNCTION_NAME, '…') } : warning
 }

@@ -95,6 +95,7 @@ function readNode(node: ReportFields): NodeFacts | undefined {
       platform: node.text('platform', MAX_REPORT_TEXT),
       addresses: node.list('addresses', MAX_ADDRESSES, (_, value) => (isAddress(value) ? value : undefined)),
       isOnline: node.flag('isOnline'),
+      ...(node.flag('isLoopbackByDefault') && { isLoopbackByDefault: true }),
     }
   )
 }

@@ -15,7 +15,7 @@ afterEach(async () => {
 })
 
 async function start(options: EndpointOptions = {}): Promise<Endpoint> {
-  const endpoint = await createEndpoint('dialer-test', { listen: [QUIC], logger: silentLogger, ...options })
+  const endpoint = await createEndpoint('dialer-test', { listen: [QUIC], secret: false, logger: silentLogger, ...options })
   endpoints.push(endpoint)
   return endpoint
 }
@@ -110,7 +110,7 @@ describe('dialling', () => {
 describe('an endpoint', () => {
   it('starts within a second, listens on all interfaces, and is not online by that', async () => {
     const began = performance.now()
-    const a = await createEndpoint('dialer-test', { logger: silentLogger })
+    const a = await createEndpoint('dialer-test', { secret: false, logger: silentLogger })
     endpoints.push(a)
     latencyBound(performance.now() - began, 1000)
     expect(a.addresses.some((address) => address.startsWith('/ip4/127.0.0.1/udp/'))).toBe(true)

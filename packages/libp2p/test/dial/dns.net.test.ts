@@ -31,7 +31,7 @@ afterEach(async () => {
 })
 
 async function start(...listen: string[]): Promise<Endpoint> {
-  const endpoint = await createEndpoint('names', { listen, logger: silentLogger })
+  const endpoint = await createEndpoint('names', { listen, secret: false, logger: silentLogger })
   open.push(endpoint)
   return endpoint
 }

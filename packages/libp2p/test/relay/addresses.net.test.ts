@@ -18,7 +18,7 @@ const LISTEN = [
 ]
 
 async function start(t: TestContext, options: EndpointOptions): Promise<Endpoint> {
-  const endpoint = await createEndpoint('relay-addresses', { listen: [], logger: silentLogger, ...options })
+  const endpoint = await createEndpoint('relay-addresses', { listen: [], secret: false, logger: silentLogger, ...options })
   t.onTestFinished(() => endpoint.close())
   endpoint.handle(ECHO, (stream) => stream.readable.pipeTo(stream.writable).catch(() => undefined))
   return endpoint

@@ -14,7 +14,7 @@ afterEach(async () => {
 })
 
 async function endpoint(options: EndpointOptions, network = 'table-test'): Promise<Endpoint> {
-  const made = await createEndpoint(network, { logger: silentLogger, ...options })
+  const made = await createEndpoint(network, { secret: false, logger: silentLogger, ...options })
   cleanups.push(() => made.close())
   return made
 }

@@ -176,7 +176,15 @@ it('an endpoint publishes what it announces, and its id is an address', async ()
   const open = async (dhtKey: string): Promise<Endpoint> => {
     vi.stubEnv('MOSAIK_MACHINE_DIR', `${process.env['MOSAIK_MACHINE_DIR']}/${dhtKey}`)
     const address = `/ip4/127.0.0.1/udp/${await freePort()}/quic-v1`
-    const options = { zeroConfig: true, mdns: false, listen: [address], announce: [address], logger: silentLogger, mainlineNodes }
+    const options = {
+      secret: false as const,
+      zeroConfig: true,
+      mdns: false,
+      listen: [address],
+      announce: [address],
+      logger: silentLogger,
+      mainlineNodes,
+    }
     const endpoint = await createEndpoint(NETWORK, options)
     onTestFinished(() => endpoint.close())
     return endpoint

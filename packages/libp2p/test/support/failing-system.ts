@@ -20,7 +20,7 @@ const warn = (...args: unknown[]): void => {
 }
 const logger = { debug() {}, info() {}, warn, error: (...args: unknown[]) => console.log(format(...args)) }
 const listen = ['/ip4/0.0.0.0/udp/0/quic-v1', '/ip4/0.0.0.0/tcp/0/tls', '/ip4/0.0.0.0/tcp/0']
-await using server = await createEndpoint('failing', { listen, logger, zeroConfig: 'machine' })
+await using server = await createEndpoint('failing', { secret: false, listen, logger, zeroConfig: 'machine' })
 const before = server.addresses.join()
 
 const held: number[] = []
@@ -32,6 +32,6 @@ try {
 await warned.promise
 for (const descriptor of held) closeSync(descriptor)
 
-await using client = await createEndpoint('failing', { logger: false })
+await using client = await createEndpoint('failing', { secret: false, logger: false })
 await client.connect(server.addresses.find((address) => address.startsWith('/ip4/127.0.0.1/'))!)
 console.log(server.addresses.join() === before ? 'connected' : 'the addresses have changed')

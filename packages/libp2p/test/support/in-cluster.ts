@@ -15,7 +15,7 @@ if (cluster.isPrimary) {
   const { createEndpoint } = await import('../../src/index.ts')
   const { searchGateways } = await import('../../src/nat/upnp.ts')
   const unix = `/unix/${encodeURIComponent(process.argv[2] as string)}`
-  await createEndpoint('cluster', { listen: [0, '/ip4/127.0.0.1/tcp/0/tls', unix], mdns: true, logger: false })
+  await createEndpoint('cluster', { secret: false, listen: [0, '/ip4/127.0.0.1/tcp/0/tls', unix], mdns: true, logger: false })
   await searchGateways({ clock: systemClock, logger: silentLogger, signal: AbortSignal.timeout(100) })
   process.send?.('listening')
 }

@@ -58,7 +58,7 @@ test.each([true, false])('a report holds nothing of a call itself; names shown: 
   await world.run(Promise.allSettled([1, 2, 3].map((n) => quote.call(`private-${n}`, options))))
   const report = await world.run(inspect(client, server.local.id))
   expect(report.warnings.map(({ text }) => text)).toEqual([
-    `function ${names ? 'quote' : '…'} failed in a call from ${client.local.id}; the error is in the handler's log`,
+    `function ${names ? 'quote' : '…'} failed in a call from ${client.local.id}: (details in the node's log)`,
   ])
   expect(JSON.stringify([report, await world.run(inspect(server, client.local.id))])).not.toContain('private')
   expect(JSON.stringify(report).includes('quote')).toBe(names)

@@ -37,5 +37,5 @@ test('a real node tells of its program, its connections, its disk and its warnin
   expect(report.disks).toMatchObject([{ path: join(directory, 'log'), groups: [numbers.group.id] }])
   expect(report.disks[0]?.free).toBeGreaterThan(0)
   expect(report.disks[0]?.free).toBeLessThanOrEqual(report.disks[0]?.size as number)
-  expect(report.warnings[0]).toMatchObject({ level: 'warning', text: 'the oven has 202 °C', count: 3 })
+  expect(report.warnings[0]).toMatchObject({ level: 'warning', text: "the oven has 202 °C (details in the node's log)", count: 3 })
 })

@@ -30,7 +30,7 @@ it('names unknown options wherever options are taken, once', async () => {
     const Prices = definePriorityQueue(
       'prices',
       { version: 2 } as object,
-      { capacity: 3, secrets: 'x', consensus: { electionTimeOut: 100 } } as object,
+      { capacity: 3, secretKey: 'x', consensus: { electionTimeOut: 100 } } as object,
     )
     await collections.writer(Prices, { store: 1 } as object).close()
     const group = groups.join({ key: groupKey('x'), consensus: 'fast', retention: { entry: 1 } } as never)
@@ -47,7 +47,7 @@ it('names unknown options wherever options are taken, once', async () => {
       'streams.produce has no option "onLagging"; did you mean lagging?',
       'streams.consume has no option "maxConsumers"; maxConsumers is an option of streams.produce',
       'an object of types has no option "version"; write it in the third argument: (name, {}, { version: … })',
-      'the definition of a collection has no option "secrets"; did you mean secret?',
+      'the definition of a collection has no option "secretKey"; did you mean secret?',
       'collections.writer and collections.reader has no option "store"; did you mean storage?',
       'consensus has no option "electionTimeOut"; did you mean electionTimeout?',
       'retention has no option "entry"; valid options: entries, bytes, resubmitBytes',

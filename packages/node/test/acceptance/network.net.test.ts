@@ -13,7 +13,7 @@ const start = (name: string, bootstrap: readonly string[] = [], options: Network
 describe('createNetwork', () => {
   it('is ready at once with nobody else there, at addresses that can be dialled', async () => {
     const begun = performance.now()
-    await using network = await createNetwork(randomId(), {})
+    await using network = await createNetwork(randomId(), { secret: false })
     latencyBound(performance.now() - begun, 1_000)
     expect(network.local.addresses.length).toBeGreaterThan(0)
     for (const address of network.local.addresses) {

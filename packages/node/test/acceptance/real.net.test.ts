@@ -107,8 +107,8 @@ describe('nodes of one process', () => {
 
   it('are reached at every address they name', async () => {
     const name = randomId()
-    await using a = await createNetwork(name) // listens on every interface
-    await using b = await start(name, [], { listen: [QUIC, TCP] })
+    await using a = await createNetwork(name, { secret: false }) // listens on every interface
+    await using b = await start(name, [], { secret: false, listen: [QUIC, TCP] })
     expect(a.local.addresses.length).toBeGreaterThan(0)
     for (const [from, to] of [
       [a, b],

@@ -235,13 +235,34 @@ describe.each([{}, { where: { kind: 'even' } }])('a consumer with %j', (options)
   )
 })
 
-it('pubSub warns that it ignores requireTicket', () =>
+it('pubSub refuses every option that would keep peers out', () =>
   stage('pubsub', async (scene) => {
-    const { lines, logger } = recorder()
-    const { streams } = await scene.node({ logger })
-    const rules = { requireTicket: policy(OLD) }
-    streams.pubSub(definePubSub('open'))
-    streams.pubSub(definePubSub('a', undefined, rules))
-    streams.pubSub(definePubSub('b'), rules)
-    expect(lines.flatMap((line) => /pubsub:(\w+) .*admits everybody/.exec(line)?.[1] ?? [])).toEqual(['a', 'b'])
+    const { streams } = await scene.node()
+    const requireTicket = policy(OLD)
+    const refusal = expect.objectContaining({ code: 'ERR_INVALID_OPTION', message: expect.stringContaining('use a stream or a Topic') })
+    for (const rules of [
+      { requireTicket },
+      { require: () => true },
+      { secret: 'x' },
+      { requireTickets: 1 },
+      { producer: { requireTicket } },
+    ]) {
+      expect(() => definePubSub('a', undefined, rules)).toThrow(refusal)
+      expect(() => streams.pubSub(definePubSub('b'), rules)).toThrow(refusal)
+    }
+    expect(() => streams.pubSub({ name: 'c', stream: defineStream('c', undefined, { requireTicket }) })).toThrow(refusal)
+    expect(() => streams.pubSub(definePubSub('open'), { requireTicket: undefined })).not.toThrow()
+  }))
+
+it('an unknown option that would keep peers out is refused, also with one typo', () =>
+  stage('guards', async (scene) => {
+    const node = await scene.node()
+    const refusal = expect.objectContaining({ code: 'ERR_INVALID_OPTION', message: expect.stringContaining('would keep nobody out') })
+    const Cards = defineStream('cards')
+    for (const name of ['secret', 'secrets', 'secert', 'required', 'requireticket', 'require_ticket', 'requrieTicket'])
+      expect(() => node.streams.produce(Cards, { [name]: 'x' }), name).toThrow(refusal)
+    expect(node.streams.producer(Cards)).toBeUndefined()
+    node.database('shop')
+    expect(() => node.database('shop', { secrt: 'x' })).toThrow(refusal)
+    expect(() => node.streams.produce(Cards, { section: 'x', secret: undefined })).not.toThrow()
   }))

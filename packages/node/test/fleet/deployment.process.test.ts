@@ -130,12 +130,22 @@ it.each([
   [{ env: {} }, 1],
   [{ listen: ['127.0.0.1:0'] }, 0],
   [{ env: { MOSAIK_NETWORK_SECRET: 'x'.repeat(32) } }, 0],
-  [{ zeroConfig: false }, 0],
-])("a node with zeroConfig: 'machine' and %j warns %d times that other machines can join", async (options, count) => {
-  const warnings: unknown[] = []
-  const logger = { ...silentLogger, warn: (text: unknown) => void warnings.push(text) }
-  await using _ = await createNetwork('exposed', { zeroConfig: 'machine', logger, ...options })
-  expect(warnings).toEqual(Array(count).fill(expect.stringContaining('every interface')))
+  [{ env: { MOSAIK_NETWORK_SECRET: 'none' } }, 0],
+])('a node with %j says %d times that it stays on loopback, and warns of nothing', async (options, count) => {
+  const [infos, warnings]: [string[], unknown[]] = [[], []]
+  const logger = { ...silentLogger, info: (text: string) => void infos.push(text), warn: (text: unknown) => void warnings.push(text) }
+  await using _ = await createNetwork('exposed', { zeroConfig: 'machine', logger: { ...logger, forComponent: undefined }, ...options })
+  expect(infos.filter((text) => text.includes('only on loopback'))).toHaveLength(count)
+  expect(warnings).toEqual([])
+})
+
+it.each([
+  [{ secret: false, env: { MOSAIK_NETWORK_SECRET: 'x'.repeat(32) } }, 'secret: false would admit everyone'],
+  [{ secret: [false], env: { MOSAIK_NETWORK_SECRET: 'x'.repeat(32) } }, 'secret: false would admit everyone'],
+  [{ secrt: 'x'.repeat(32), listen: ['0'] }, 'would keep nobody out; did you mean secret?'],
+  [{ discovery: { secret: 'x'.repeat(32) } }, 'would keep nobody out'],
+])('a node with %j does not start', async (options, message) => {
+  await expect(createNetwork('guarded', { listen: [], ...options })).rejects.toThrow(message)
 })
 
 it('the handler serves its paths from node:http, and passes others on', async () => {

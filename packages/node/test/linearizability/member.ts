@@ -36,6 +36,7 @@ process.on('disconnect', () => process.exit())
 
 const network = await createNetwork('linearizability', {
   secretKey: secretKey(directory),
+  secret: false,
   listen: [listen],
   discovery: { bootstrap },
   closeOnSignal: true,

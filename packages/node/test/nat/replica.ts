@@ -6,7 +6,7 @@ import { createNetwork, defineMap } from '../../src/index.ts'
 
 const log = (...args: unknown[]): void => void process.send?.({ line: format(...args) })
 const logger = { debug: (): void => {}, info: log, warn: log, error: log }
-const network = await createNetwork('replicas', { ...JSON.parse(process.argv[2] ?? '{}'), replicas: 3, logger })
+const network = await createNetwork('replicas', { secret: false, ...JSON.parse(process.argv[2] ?? '{}'), replicas: 3, logger })
 process.on('disconnect', () => process.exit())
 process.on('SIGUSR2', () => {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_500)

@@ -7,6 +7,7 @@ const line = (...args: unknown[]): void => {
   process.send?.({ line: format(...args.map((arg) => (arg instanceof Error ? arg.message : arg))) })
 }
 const network = await createNetwork('talkers', {
+  secret: false,
   ...JSON.parse(process.argv[2] ?? '{}'),
   logger: { debug: line, info: line, warn: line, error: line },
 })

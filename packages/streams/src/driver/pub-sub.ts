@@ -174,7 +174,7 @@ export class StreamPubSub implements PubSub<unknown> {
       this.#count(
         'invalid',
         1,
-        () => `messages did not fit its type; give all nodes the same definition. Cause: ${renderError(error).message}`,
+        () => `messages did not fit its type; give all nodes the same definition\nCause: ${renderError(error).message}`,
       )
       return undefined
     }

@@ -1,4 +1,5 @@
 import { type CloseReason, CloseReasons, type GroupId, type Link, MosaikError, type PeerId } from '@mosaik/core'
+import { logOnly } from '@mosaik/core/internal'
 import { Reassembler } from '../logic/reassembler.ts'
 import { type BondFrame, decodeFrame, bondViolation } from '../wire/frames.ts'
 import { GroupCloseReasons, MAX_BULK_BYTES, MAX_PARTIAL } from '../wire/protocol.ts'
@@ -312,7 +313,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     if (!this.#channels.has(channel)) return
     const detail = thrown instanceof Error ? thrown.message : String(thrown)
     if (!MosaikError.is(thrown, 'ERR_PROTOCOL')) return this.drop(channel, GroupCloseReasons.GroupFailed)
-    this.#context.logger.warn('%s violated the protocol of %s: %s', this.peerId, channel.group.title, detail)
+    this.#context.logger.warn('%s violated the protocol of %s: %s', this.peerId, channel.group.title, logOnly(detail))
     this.drop(channel, { ...CloseReasons.ProtocolViolation, detail })
   }
 

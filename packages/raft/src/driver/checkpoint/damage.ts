@@ -1,5 +1,6 @@
+import { logOnly } from '@mosaik/core/internal'
 import type { Configuration } from '../../logic/configuration.ts'
-import { hasCode, thrownText } from '../../storage/errors.ts'
+import { hasCode } from '../../storage/errors.ts'
 import type { DriverContext } from '../context.ts'
 import type { GuardedDisk } from './guarded-disk.ts'
 
@@ -37,7 +38,7 @@ export class Damage {
   report(error: Error): void {
     if (this.error !== undefined) return
     this.error = error
-    this.#context.env.logger.error(FOUND, error.message)
+    this.#context.env.logger.error(FOUND, logOnly(error))
     this.#context.env.metrics.count('store.failures')
     this.#context.wake()
   }
@@ -62,8 +63,8 @@ export class Damage {
       if (signal.aborted) return
       this.#recheckAt = clock.monotonic() + RECHECK_MS
       if (isDamage(failure)) this.report(error)
-      else if (failure === undefined) logger.warn(WHOLE, error.message)
-      else logger.warn('this member cannot check its state: %s', thrownText(failure))
+      else if (failure === undefined) logger.warn(WHOLE, logOnly(error))
+      else logger.warn('this member cannot check its state: %s', logOnly(failure))
     }
     check.then(() => end(undefined), end)
   }
@@ -95,7 +96,7 @@ export class Damage {
   /** Called when a copy of this member's files has failed its check. */
   suspect(signal: AbortSignal): void {
     this.verifyOwn(signal).catch((error: unknown) => {
-      if (!signal.aborted && !isDamage(error)) this.#context.env.logger.warn('this member cannot check its state: %s', thrownText(error))
+      if (!signal.aborted && !isDamage(error)) this.#context.env.logger.warn('this member cannot check its state: %s', logOnly(error))
     })
   }
 

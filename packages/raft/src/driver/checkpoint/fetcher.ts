@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
+import { logOnly } from '@mosaik/core/internal'
 import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import type { LineageId } from '../../logic/types.ts'
-import { thrownText } from '../../storage/errors.ts'
 import type { GroupDescription } from '../../types.ts'
 import { DAMAGED_PART, FAREWELL_PART } from '../../wire/checkpoint.ts'
 import { encodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
@@ -138,7 +138,7 @@ export class CheckpointFetcher {
     } catch (error) {
       if (this.#fetch !== fetch) return
       if (!isDamage(error)) throw env.machine.failure('checking a received checkpoint', error)
-      env.logger.warn(DAMAGED, fetch.transfer.source, thrownText(error))
+      env.logger.warn(DAMAGED, fetch.transfer.source, logOnly(error))
       this.#tellSource(fetch, DAMAGED_PART)
       return this.#giveUp(fetch)
     }

@@ -1,3 +1,4 @@
+import { logOnly } from '@mosaik/core/internal'
 import { type EntryName, formatEntryName } from '../../logic/entry-name.ts'
 import type { DriverContext } from '../context.ts'
 import type { FailedPlace } from '../machine/failed-entry.ts'
@@ -46,7 +47,7 @@ export class RecurringFailures {
     const what = isCheckpoint
       ? `the checkpoint at index ${name.index}, whose largest entry is at index ${culprit.index},`
       : `the entry at index ${name.index}`
-    this.#context.env.logger.error(WAY_OUT, what, error.message, formatEntryName(culprit))
+    this.#context.env.logger.error(WAY_OUT, what, logOnly(error), formatEntryName(culprit))
   }
 
   /** Runs the work of an entry. */

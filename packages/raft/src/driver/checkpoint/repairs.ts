@@ -1,4 +1,5 @@
 import type { PeerId } from '@mosaik/core'
+import { logOnly } from '@mosaik/core/internal'
 import { snapshotSources } from '../../logic/membership/reachability.ts'
 import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import { metaOf } from '../../logic/snapshot/snapshot.ts'
@@ -53,7 +54,7 @@ export class Repairs implements StateRepairs {
     const { error } = this.#parts.damage
     const { whyHeld } = this.watch
     if (error === undefined) return whyHeld
-    return `its state is damaged, and no other member has sent a whole one yet: ${whyHeld ?? error.message}`
+    return `its state is damaged, and no other member has sent a whole one yet${whyHeld === undefined ? `\n${error.message}` : `: ${whyHeld}`}`
   }
 
   get isRepairing(): boolean {
@@ -77,7 +78,7 @@ export class Repairs implements StateRepairs {
   onQueryFailure(error: Error, newest: Checkpoint | undefined): void {
     const { env, life } = this.#context
     if (isDamage(error)) this.#parts.damage.onMet(error)
-    else env.logger.warn('a query has failed, and this member must apply its latest commands again: %s', error.message)
+    else env.logger.warn('a query has failed, and this member must apply its latest commands again: %s', logOnly(error))
     try {
       if (this.#replay(newest)) return
     } catch (failure) {

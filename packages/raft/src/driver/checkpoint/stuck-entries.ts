@@ -1,4 +1,5 @@
 import type { PeerId } from '@mosaik/core'
+import { logOnly } from '@mosaik/core/internal'
 import { type EntryName, formatEntryName, parseEntryName } from '../../logic/entry-name.ts'
 import { type Entry, lastIndexOf, type Span } from '../../logic/entry.ts'
 import { isOfOtherLineage } from '../../logic/membership/reachability.ts'
@@ -74,9 +75,9 @@ export class StuckEntries implements EntryWatch {
     const awaited = this.#awaited(this.#poll).join(', ') || 'all members'
     const damage = this.#damageAt(this.#poll.name.index)
     if (damage !== undefined && !this.#mayReject(this.#poll.name.index))
-      return `${entry} meets damage in its state, but may have been acknowledged, so it waits for a member that has passed that entry. If none is left, restore a backup, or give the entry up with MOSAIK_REJECT_ENTRY=${formatEntryName(this.#poll.name)}: ${damage.message}`
+      return `${entry} meets damage in its state, but may have been acknowledged, so it waits for a member that has passed that entry. If none is left, restore a backup, or give the entry up with MOSAIK_REJECT_ENTRY=${formatEntryName(this.#poll.name)}\n${damage.message}`
     if (damage !== undefined)
-      return `${entry} meets damage in its state, so it waits until a member has passed that entry, or ${awaited} have met the damage too; replace a lost member: ${damage.message}`
+      return `${entry} meets damage in its state, so it waits until a member has passed that entry, or ${awaited} have met the damage too; replace a lost member\n${damage.message}`
     return `it rejects ${entry} once ${awaited} have answered; start each with the same MOSAIK_REJECT_ENTRY, and replace a lost one`
   }
 
@@ -214,7 +215,7 @@ export class StuckEntries implements EntryWatch {
     const { logger } = this.#context.env
     const damage = this.#damageAt(name.index)
     if (damage === undefined) logger.warn(REJECTED, formatEntryName(name))
-    else logger.error(MALFORMED, formatEntryName(name), damage.message)
+    else logger.error(MALFORMED, formatEntryName(name), logOnly(damage))
     if (!signal.aborted) this.#context.life.reload('an entry has been rejected')
   }
 

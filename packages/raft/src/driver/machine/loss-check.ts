@@ -1,5 +1,5 @@
 import { cbor, type Codec, type Logger } from '@mosaik/core'
-import { encodeCompatibly, type Loss } from '@mosaik/core/internal'
+import { encodeCompatibly, logOnly, type Loss } from '@mosaik/core/internal'
 
 /**
  * Default codec for replies and snapshots. Its `compatible` option makes it encode and decode exactly as release 0.1.0
@@ -25,7 +25,8 @@ export class LossCheck {
         this.#loss = text
         return
       }
-      if (!this.#hasWarnedOfText) this.#logger.warn('%s, and is stored with U+FFFD in its place; call toWellFormed() in apply()', text)
+      if (!this.#hasWarnedOfText)
+        this.#logger.warn('%s, and is stored with U+FFFD in its place; call toWellFormed() in apply()', logOnly(text))
       this.#hasWarnedOfText = true
     }
     return { encode: (value) => encodeCompatibly(value, name, onLoss), decode: KEPT.decode }

@@ -1,4 +1,5 @@
 import { type Logger, type PeerId, silentLogger } from '@mosaik/core'
+import { logOnly } from '@mosaik/core/internal'
 import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import { encodeSnapshotFrame, type SnapshotFrame } from '../../wire/snapshot-frames.ts'
 import type { DriverContext } from '../context.ts'
@@ -297,7 +298,7 @@ export class SnapshotFetcher {
   #giveUp(why: string): void {
     const { meta, progress, onGivenUp } = this.#request
     this.stop()
-    this.#logger.warn('the snapshot at index %d could not be fetched (%d chunks received): %s', meta.index, progress.count, why)
+    this.#logger.warn('the snapshot at index %d could not be fetched (%d chunks received): %s', meta.index, progress.count, logOnly(why))
     onGivenUp()
   }
 }

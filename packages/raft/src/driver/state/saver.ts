@@ -1,9 +1,8 @@
-import { diskTroubleOf } from '@mosaik/core/internal'
+import { diskTroubleOf, logOnly } from '@mosaik/core/internal'
 import { majorityOf } from '../../logic/configuration.ts'
 import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import { isVoterPeer, type State } from '../../logic/state.ts'
 import type { Index } from '../../logic/types.ts'
-import { thrownText } from '../../storage/errors.ts'
 import type { LogWrite } from '../../storage/types.ts'
 import type { DriverContext } from '../context.ts'
 import { discardStore, encodeStoredSnapshot, type StoredChunks } from '../log/store.ts'
@@ -141,7 +140,7 @@ export class SnapshotSaver {
     const { clock, logger, metrics } = this.#context.env
     const pause = Math.min(RETRY_MS.min * 2 ** this.#failures++, RETRY_MS.max)
     metrics.count('snapshots.failed')
-    if (Number.isInteger(Math.log2(this.#failures))) logger.warn(FAILED, snapshot.meta.index, thrownText(error))
+    if (Number.isInteger(Math.log2(this.#failures))) logger.warn(FAILED, snapshot.meta.index, logOnly(error))
     this.#context.incarnation?.writer.checkStore()
     this.#room.lacksRoom = diskTroubleOf(error) === 'full'
     if (this.#room.lacksRoom) void this.#room.measure()

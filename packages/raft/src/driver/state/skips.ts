@@ -1,4 +1,5 @@
 import { MosaikError } from '@mosaik/core'
+import { logOnly } from '@mosaik/core/internal'
 import type { Index } from '../../logic/types.ts'
 import type { DriverContext } from '../context.ts'
 
@@ -30,7 +31,7 @@ export class SnapshotSkips {
     this.#skipping ??= { since: index, error, pause: RETRY_MS.min, retryAt: clock.monotonic() + RETRY_MS.min }
     this.#skipping.error = error
     metrics.skipsSnapshots(true)
-    logger.error(SKIPPED, index, error.message)
+    logger.error(SKIPPED, index, logOnly(error))
   }
 
   /** Called when the machine has given a complete snapshot. */

@@ -3,6 +3,7 @@ import {
   closedError,
   createClosing,
   explained,
+  logOnly,
   showAs,
   singleLine,
   traced,
@@ -252,7 +253,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
       this.#name,
       this.#invalid,
       peerId,
-      singleLine(error instanceof Error ? error.message : String(error)).slice(0, MAX_REASON),
+      logOnly(singleLine(error instanceof Error ? error.message : String(error)).slice(0, MAX_REASON)),
     )
   }
 
@@ -302,7 +303,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
         'the consumer of %s cannot read what %s sends; give both nodes the same definition. Cause: %s',
         this.#name,
         peerId,
-        detail ?? name,
+        logOnly(detail ?? name),
       )
   }
 

@@ -1,5 +1,5 @@
 import { type CloseReason, CloseReasons, type Link, type PeerId, type UniqueId, type WaitOptions, type Watch } from '@mosaik/core'
-import { abortable, createClosing, explained, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
+import { abortable, createClosing, explained, logOnly, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import { closeLimit, type StreamDefinitionParts, type ProducerSettings } from '../../config.ts'
 import type { StreamsContext } from '../context.ts'
@@ -418,7 +418,7 @@ export class StreamProducer implements Producer<unknown> {
       'the subscription of %s to %s has ended (%s), so %d unsent or unconfirmed items count as dropped; use a Topic if none may be lost',
       channel.peerId,
       this.#name,
-      reason.detail ?? reason.name,
+      reason.detail === undefined ? reason.name : logOnly(reason.detail),
       count,
     )
   }
@@ -439,7 +439,7 @@ export class StreamProducer implements Producer<unknown> {
       '%s cannot read what the producer of %s sends; give both nodes the same definition. Cause: %s',
       channel.peerId,
       this.#name,
-      detail ?? name,
+      logOnly(detail ?? name),
     )
   }
 

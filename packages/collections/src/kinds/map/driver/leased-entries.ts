@@ -1,5 +1,5 @@
 import { MosaikError, sleep } from '@mosaik/core'
-import { deadline } from '@mosaik/core/internal'
+import { deadline, logOnly } from '@mosaik/core/internal'
 import type { LineageId } from '@mosaik/raft'
 import type { Steps } from '@mosaik/raft/internal'
 import { type BulkRemoval, EntryChange, type HistoryItem, type HistoryListener } from '../logic/history.ts'
@@ -234,7 +234,7 @@ export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
   #giveUp(error: unknown): void {
     const text = '%d leased entries could not be inserted again after a lost lease; insert them yourself. Cause: %s'
     const isClosed = MosaikError.is(error, 'ERR_CLOSED') || this.#replica.ended !== undefined
-    if (!isClosed) this.#replica.warn(text, this.#lost.size, (error as Error).message)
+    if (!isClosed) this.#replica.warn(text, this.#lost.size, logOnly(error))
     this.#lost.clear()
   }
 }
