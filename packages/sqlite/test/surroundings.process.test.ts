@@ -40,10 +40,17 @@ it.runIf(canRun('a full disk', canMount ? undefined : 'unshare cannot mount a tm
     import { rmSync, writeFileSync, statfsSync } from 'node:fs'
     import { setTimeout } from 'node:timers/promises'
     import { createNetwork, groupKey } from '@mosaik/node'
+    // The disk fills once the command is in the log. Any earlier, the node may notice and refuse the command.
+    let fillsDisk = false
+    function fill() {
+      fillsDisk = false
+      const { bavail, bsize } = statfsSync('/mnt')
+      writeFileSync('/mnt/ballast', Buffer.alloc(bavail * bsize - 500_000))
+    }
     const machine = sqliteMachine({
       name: 'full',
       setup: (db) => db.exec('CREATE TABLE t (v)'),
-      apply(db, sql) { try { db.exec(sql) } catch { return 'swallowed' } },
+      apply(db, sql) { if (fillsDisk) fill(); try { db.exec(sql) } catch { return 'swallowed' } },
       query: (db) => db.prepare('SELECT count(*) AS n FROM t').get().n,
     })
     const full = Promise.withResolvers()
@@ -52,8 +59,7 @@ it.runIf(canRun('a full disk', canMount ? undefined : 'unshare cannot mount a tm
     const network = await createNetwork('full', { dataDir: '/mnt/data', listen: ['127.0.0.1:0'], bootstrap: [], logger })
     const group = network.groups.join({ key: groupKey('full'), machine, replicas: 1, consensus: 'fast' })
     await group.execute('INSERT INTO t VALUES (0)')
-    const { bavail, bsize } = statfsSync('/mnt')
-    writeFileSync('/mnt/ballast', Buffer.alloc(bavail * bsize - 500_000))
+    fillsDisk = true
     const call = group.execute("${manyRows(rows)}").catch((error) => error)
     await full.promise
     rmSync('/mnt/ballast')
