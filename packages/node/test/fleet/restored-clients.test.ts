@@ -122,6 +122,18 @@ describe('after all volumes are restored, a client', () => {
     expect(consumed.filter((id) => id > 100)).toHaveLength(count + 1)
   })
 
+  it('rejects a read whose last entry has been replaced, and then removed by retention', async () => {
+    const Events = defineTopic('events', undefined, { retention: { entries: 20 } })
+    await using service = await start('retention', (node) => ({ events: node.database('shop').writer(Events) }))
+    const { world } = service
+    const reading = Array.fromAsync(service.at(CLIENT).events.read({ to: 45 })).catch((error) => error.code)
+    await append(service, CLIENT, 1, 5)
+    const restore = await copyVolumes(service)
+    await append(service, CLIENT, 6, 15)
+    await withoutClient(service, () => restore().then(() => append(service, A, 101, 150)))
+    expect(await world.run(reading)).toBe('ERR_SUPERSEDED')
+  })
+
   it('reads on behind an entry that the volumes have', async () => {
     await using service = await start('reads on')
     const { world } = service
