@@ -3,6 +3,7 @@ import { sameMember, voterOf } from './configuration.ts'
 import { requestVote } from './election/election.ts'
 import { announceDeparture, sendHello } from './hello.ts'
 import { discountMember } from './lineage/headcount.ts'
+import { lowerPeak } from './lineage/hold.ts'
 import { followChild, joinKnownLineage } from './lineage/join.ts'
 import { greetLineage } from './lineage/merge.ts'
 import { abandonFetch } from './lineage/recovery-fetch.ts'
@@ -107,7 +108,10 @@ export function onPeerRefused(s: State, peerId: PeerId): void {
 export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
   const peer = s.peers.get(member.peerId)
   if (peer !== undefined && sameMember(peer.id, member)) {
-    if (hasLeft && peer.mayVote) discountMember(s)
+    if (hasLeft && peer.mayVote) {
+      discountMember(s)
+      lowerPeak(s)
+    }
     onBondDown(s, member.peerId, true)
   }
   const absence = witnessAbsence(s, member)

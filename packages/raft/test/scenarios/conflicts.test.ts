@@ -328,6 +328,20 @@ describe('a smaller stray with more commands does not stop a service', () => {
   })
 })
 
+it('a stray stops beside a service with more commands, also just after it has replaced a replica', { tags: ['slow'] }, async () => {
+  const rig = await start({ consensus: {} })
+  const service = await rig.found(3, 'serving', 60)
+  const heal = rig.cluster.partition(service)
+  const [replaced, ...strays] = await rig.found(3, 'stray', 5)
+  strays.push(await rig.cluster.add())
+  await rig.ready(strays)
+  await rig.cluster.leave(replaced)
+  await rig.cluster.pass('10s')
+  heal()
+  await rig.expectWaiting(strays)
+  await rig.expectServing(service, ['serving'])
+})
+
 describe('two volumes that return from older copies', () => {
   /** Returns the members after a full stop, with the current one last. `before` runs ahead of the later commands, and `after` behind. */
   async function restoreTwo(rig, count, { before, after, stopsCurrent = true } = {}) {
