@@ -1,7 +1,7 @@
 // Every node may read every report, so only a node's own log may quote the application's values.
 import { format } from 'node:util'
-import { sleep } from '@mosaik/core'
-import { defineMap, definePubSub, defineStream, groupKey, inspect } from '@mosaik/node'
+import { createTicket, sleep, uniqueId } from '@mosaik/core'
+import { defineFunction, defineMap, definePubSub, defineStream, groupKey, inspect } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { expect, test } from 'vitest'
 
@@ -79,4 +79,39 @@ test.each(Object.keys(CASES))('a report names the failure of %s, and only the lo
   expect(lines.join()).toContain(CARD)
   expect(JSON.stringify(reports)).not.toContain(CARD)
   expect(reports[0].warnings.find(({ text }) => failure.test(text))?.text).toContain("details in the node's log")
+})
+
+const USES = {
+  group: (node, requireTicket) => node.groups.join({ key: groupKey('cards'), machine, requireTicket, replicas: 2 }),
+  client: (node, requireTicket, i) => node.database('office', { requireTicket, client: i === 1 }).writer(defineMap('cards')),
+  stream: (node, requireTicket, i) => node.streams[i === 0 ? 'produce' : 'consume'](defineStream('cards'), { requireTicket }),
+  function(node, requireTicket, i) {
+    if (i === 0) return node.functions.serve(defineFunction('pay'), () => 1, { requireTicket })
+    const caller = node.functions.caller(defineFunction('pay'), { requireTicket })
+    return void caller.call(1).catch(() => {})
+  },
+}
+const REFUSALS = Object.keys(USES).flatMap((use) => [0, 1].flatMap((side) => [0, 30_000].map((after) => [use, side, after])))
+
+test.each(REFUSALS)('no report quotes the error of a ticket validator: %s, side %d refuses after %d ms', async (use, side, after) => {
+  await using world = simWorld({ seed: 1 })
+  const lines = []
+  const note = (...args) => void lines.push(format(...args))
+  const logger = { debug() {}, info: note, warn: note, error: note }
+  const first = await world.node('shop', side === 0 ? { logger } : {})
+  const nodes = [first, await world.node('shop', { ...(side === 1 && { logger }), bootstrap: first.local.addresses })]
+  const guest = await world.node('shop', { bootstrap: first.local.addresses })
+  const bannedAt = world.clock.now() + after
+  for (const [i, node] of nodes.entries()) {
+    const validate = (_, { peerId, now }) => {
+      if (i !== side || peerId === node.local.id) return 'never'
+      return now < bannedAt ? bannedAt : thrower(coded)()
+    }
+    node.discovery.addTicket(createTicket('pass', 'x'))
+    USES[use](node, { class: uniqueId('pass'), signature: uniqueId('pass'), validate }, i)
+  }
+  await world.run(sleep(world.clock, after + 90_000))
+  const reports = await world.run(Promise.all(nodes.map(({ local }) => inspect(guest, local.id))))
+  expect(JSON.stringify(reports)).not.toContain(CARD)
+  if (use !== 'function') expect(lines.join()).toContain(CARD)
 })

@@ -1,6 +1,6 @@
 import { CloseReasons, createLink, MosaikError, sleep } from '@mosaik/core'
 import type { ByteStream, Clock, CloseReason, GroupId, Link, PeerId } from '@mosaik/core'
-import { createInboundGate, deadline, localPair } from '@mosaik/core/internal'
+import { createInboundGate, deadline, localPair, reportedText } from '@mosaik/core/internal'
 import { type Discovery, PeerContext } from '@mosaik/discovery'
 import { isSameProof } from '../bond/logic/proof.ts'
 import { GroupCloseReasons } from '../bond/wire/protocol.ts'
@@ -51,6 +51,8 @@ export class AdminServer {
   readonly #gate = createInboundGate(OPEN)
   readonly #clientGate = createInboundGate({ total: MAX_CLIENTS, perPeer: 64 })
   readonly #callerGate = createInboundGate({ total: MAX_CALLERS, perPeer: 256 })
+  /** The last refusal that was logged for a peer's list of tickets. */
+  readonly #logged = new WeakMap<object, string>()
   readonly #links = new Set<Link>()
 
   constructor(discovery: Discovery, memberOf: (group: GroupId) => GroupMember | undefined) {
@@ -140,7 +142,7 @@ export class AdminServer {
     this.#context.watchTickets(env.settings.validators, link.peerId, watching.signal, (error) => {
       watching.abort()
       env.logger.warn('this member no longer admits the client %s: %s', link.peerId, error.message)
-      end(because(GroupCloseReasons.NotAllowed, error))
+      end(ticketRefusal(error))
     })
   }
 
@@ -180,7 +182,13 @@ export class AdminServer {
       this.#context.ticketsHold(settings.validators, entry)
       return undefined
     } catch (error) {
-      return because(GroupCloseReasons.NotAllowed, error)
+      const { message } = error as Error
+      // The caller gets only the first line, so the rest is logged here, but not at each of its attempts.
+      if (message.includes('\n') && this.#logged.get(entry.tickets) !== message) {
+        this.#logged.set(entry.tickets, message)
+        env.logger.info('this member does not admit the client %s: %s', caller, message)
+      }
+      return ticketRefusal(error as Error)
     }
   }
 }
@@ -273,4 +281,9 @@ async function sendPieces(
 
 function drained(link: Link): Promise<unknown> {
   return Promise.race([link.closed, new Promise<void>((resolve) => (link.onReady = resolve))])
+}
+
+/** The peer's report shows the reason, and the link would join its lines. So the peer gets only the first one. */
+function ticketRefusal({ message }: Error): CloseReason {
+  return { ...GroupCloseReasons.NotAllowed, detail: reportedText(message) }
 }

@@ -1,5 +1,5 @@
 import { type CloseReason, CloseReasons, type GroupId, type Link, type PeerId } from '@mosaik/core'
-import { backoff, refusalDelays } from '@mosaik/core/internal'
+import { backoff, refusalDelays, reportedText } from '@mosaik/core/internal'
 import { type ExistingBond, resolveSimultaneousDial } from '../logic/simultaneous-dial.ts'
 import { encodeFrame, type StartFrame } from '../wire/frames.ts'
 import { GroupCloseReasons } from '../wire/protocol.ts'
@@ -315,12 +315,16 @@ export class PeerState implements BondHost {
   checkTickets(group: LocalGroup): GroupAdmission {
     const admission = this.#context.checkTickets(group, this.#context.entryOf(this.peerId))
     const detail = admission.allowed ? undefined : admission.reason.detail
-    if (!group.recordRefusal(this.peerId, detail) || detail === undefined) return admission
+    const isNew = group.recordRefusal(this.peerId, detail)
+    if (admission.allowed || detail === undefined) return admission
+    // The peer's report shows the reason, and the link would join its lines.
+    const refusal = { ...admission, reason: { ...admission.reason, detail: reportedText(detail) } }
+    if (!isNew) return refusal
     this.#context.metrics.refusedTickets.add()
     const { logger } = this.#context
     if (this.#bond?.has(group) !== true) logger.info('peer %s is not admitted to %s by this node: %s', this.peerId, group.title, detail)
     else logger.warn('peer %s is no longer admitted to %s by this node, and needs a valid ticket: %s', this.peerId, group.title, detail)
-    return admission
+    return refusal
   }
 
   onDeclined(groupId: GroupId, { code, name, detail }: CloseReason): void {
