@@ -43,12 +43,12 @@ it.each([
   [
     { MOSAIK_NETWORK_SECRET: 's' },
     false,
-    'MOSAIK_NETWORK_SECRET is set but ignored, so the network is open to nodes without the secret; pass env: true to createNetwork',
+    'MOSAIK_NETWORK_SECRET is set but ignored, so nodes without the secret can join; pass env: true to createNetwork',
   ],
   [
     { MOSAIK_SECRET: 's' },
     true,
-    'MOSAIK_SECRET is set but ignored, so the network is open to nodes without the secret; did you mean MOSAIK_NETWORK_SECRET?',
+    'MOSAIK_SECRET is set but ignored, so nodes without the secret can join; did you mean MOSAIK_NETWORK_SECRET?',
   ],
   [{ MOSAIK_DATA_DIR: '/data' }, false, `MOSAIK_DATA_DIR is set but ignored, so ${IN_MEMORY}; pass env: true to createNetwork`],
   [{ MOSAIK_DATA_DIR: '' }, true, `MOSAIK_DATA_DIR is empty, so ${IN_MEMORY}; give it a directory, or unset it`],

@@ -142,6 +142,7 @@ it.each([
 it.each([
   [{ secret: false, env: { MOSAIK_NETWORK_SECRET: 'x'.repeat(32) } }, 'secret: false would admit everyone'],
   [{ secret: [false], env: { MOSAIK_NETWORK_SECRET: 'x'.repeat(32) } }, 'secret: false would admit everyone'],
+  [{ secret: undefined }, 'false to admit everyone, or leave the option out to keep the node on its machine'],
   [{ secrt: 'x'.repeat(32), listen: ['0'] }, 'would keep nobody out; did you mean secret?'],
   [{ discovery: { secret: 'x'.repeat(32) } }, 'would keep nobody out'],
 ])('a node with %j does not start', async (options, message) => {
