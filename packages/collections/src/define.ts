@@ -1,4 +1,5 @@
 import type { Datum, DatumWithInput, ExtraInput } from '@mosaik/core'
+import { refuseGuards } from '@mosaik/core/internal'
 import { defineKind } from './definition.ts'
 import type { Definition } from './types/definition.ts'
 import type {
@@ -111,7 +112,9 @@ export function definePriorityQueue<P extends Priority, K, V, PriorityInput = ne
  * locks. A lineage that continues another one grants nothing until the leases that it has inherited have run out. With
  * a `quorum` above 1, such a lineage and one that starts in memory grant nothing in their first 20 s.
  */
-export function defineLocks(name: string, options?: CollectionOptions): Definition<LocksReader, LocksWriter> {
+export function defineLocks(name: string, options?: CollectionOptions): Definition<LocksReader, LocksWriter>
+export function defineLocks(name: string, options?: CollectionOptions, misplaced?: unknown): Definition<LocksReader, LocksWriter> {
+  refuseGuards('the third argument of defineLocks', misplaced, 'locks have no types, so give the options as the second argument')
   return defineKind('locks', name, undefined, options)
 }
 

@@ -1,6 +1,6 @@
 import { format } from 'node:util'
 import { generateJwtKey, issueJwt, jwtValidator } from '@mosaik/core/jwt'
-import { defineFunction, defineMap, definePubSub, defineStream, fileLog, groupKey, secretKey } from '@mosaik/node'
+import { defineFunction, defineLocks, defineMap, definePubSub, defineStream, fileLog, groupKey, secretKey } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
 import { stage } from './support.ts'
 
@@ -249,10 +249,18 @@ it('pubSub refuses every option that would keep peers out', () =>
     ]) {
       expect(() => definePubSub('a', undefined, rules)).toThrow(refusal)
       expect(() => streams.pubSub(definePubSub('b'), rules)).toThrow(refusal)
+      expect(() => streams.pubSub(definePubSub('b')).subscribe('>', () => {}, rules)).toThrow(refusal)
     }
     expect(() => streams.pubSub({ name: 'c', stream: defineStream('c', undefined, { requireTicket }) })).toThrow(refusal)
     expect(() => streams.pubSub(definePubSub('open'), { requireTicket: undefined })).not.toThrow()
   }))
+
+it('defineLocks refuses a guard in the place where defineMap takes it', () => {
+  for (const guard of [{ secret: 'x' }, { requireTicket: policy(OLD) }]) {
+    expect(() => defineLocks('l', {}, guard)).toThrow('would keep nobody out; locks have no types')
+    expect(() => defineLocks('l', guard)).not.toThrow()
+  }
+})
 
 it('an unknown option that would keep peers out is refused, also with one typo', () =>
   stage('guards', async (scene) => {

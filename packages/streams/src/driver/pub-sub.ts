@@ -1,6 +1,7 @@
 import { cbor, type Codec, createWatch, MosaikError, type PeerId, type WatchSource } from '@mosaik/core'
 import { bindContext, check, closedError, createClosing, renderError, timeSlice } from '@mosaik/core/internal'
 import type { PubSubHooks } from '../config.ts'
+import { refuseRestrictions } from '../define.ts'
 import { subjectTokens, SubjectTree } from '../logic/subjects.ts'
 import type { ChannelInfo, Consumer, ConsumerOptions, ProducerOptions, PubSub } from '../types.ts'
 import { MAX_DATUM_BYTES } from '../wire/protocol.ts'
@@ -103,8 +104,9 @@ export class StreamPubSub implements PubSub<unknown> {
     return this.#pause
   }
 
-  subscribe(pattern: string, call: (value: unknown, subject: string) => unknown): Disposable {
+  subscribe(pattern: string, call: (value: unknown, subject: string) => unknown, options?: unknown): Disposable {
     this.#assertOpen()
+    refuseRestrictions('pubSub.subscribe', options)
     const tokens = subjectTokens('pattern', pattern)
     check.callback('listener', call ?? null)
     const listener: SubjectListener = { call: bindContext(call) }
