@@ -144,7 +144,7 @@ export const DATABASE_FAULTS: readonly Fault[] = [
   {
     name: 'read-loop-continues-behind-a-lost-entry',
     file: 'collections/src/kinds/topic/last-entry.ts',
-    find: 'if (this.#position < log.start) return false',
+    find: 'if (this.#position < 0) return false',
     replacement: 'if (log.start >= 0) return false',
     invariant: 'readers-skip-nothing',
     seed: 10001,
