@@ -37,7 +37,7 @@ export class ReleasesOracle {
       for (const { maps, isClosing, copy } of platform.processes) {
         if (isClosing) continue
         for (const [map, handle] of maps) {
-          for (const key of handle.keys()) copy.keys.add(key)
+          for (const key of readableKeys(handle)) copy.keys.add(key)
           if (!this.#busy.has(handle)) this.#write(map, handle).catch(run.surprise)
         }
       }
@@ -178,6 +178,16 @@ export class ReleasesOracle {
     if (rival === undefined) return
     if (this.#mayFork) run.count('writes in permitted forks')
     else run.violate('one-lineage', `${map} accepts writes in the lineages ${id.slice(0, 8)} and ${rival.id.slice(0, 8)}`)
+  }
+}
+
+/** A member of an excused group refuses reads until it has caught up. */
+function readableKeys(handle: Handle): Iterable<string> {
+  try {
+    return handle.keys()
+  } catch (error) {
+    if (MosaikError.is(error, 'ERR_OFFLINE') && !handle.isOnline) return []
+    throw error
   }
 }
 
