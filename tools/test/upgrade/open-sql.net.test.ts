@@ -81,7 +81,7 @@ it.each([
     groups = {}
     await replace(current, 0, 1, 2)
     await members[0].sql.group.upgrade()
-    await works(5)
+    await works(6)
     await Promise.all([client, ...members].map(stop))
     expect(problems).toEqual([])
   },

@@ -9,8 +9,9 @@ const FREE = { replicas: 1 }
 const joinOwn = ({ network }) => network.groups.join({ key, machine: sqlMachine('CREATE TABLE t (v)') })
 
 it.each([
-  [undefined, 5, 5],
+  [undefined, 6, 6],
   ['0.12', 5, 5],
+  ['0.13', 5, 5],
   ['0.11', 4, 4],
   ['0.10', 3, 3],
   ['0.9', 3, 0],
@@ -78,10 +79,10 @@ it.each([
     }
     expect(await levels()).toEqual([3, 3])
     await raise(pod, wait)
-    expect(await levels()).toEqual([5, 5])
+    expect(await levels()).toEqual([6, 6])
     await pod.network.close()
     pod = await add('a', FREE)
-    expect(await levels()).toEqual([5, 5])
+    expect(await levels()).toEqual([6, 6])
   }),
 )
 
