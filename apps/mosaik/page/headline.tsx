@@ -1,4 +1,5 @@
 import type { ComponentChildren, VNode } from 'preact'
+import { isCritical } from '../src/monitor/advice.ts'
 import { troubleOfClient } from '../src/monitor/clients.ts'
 import type { PageState } from '../src/ui/types.ts'
 import { HOME, hrefOf } from './route.ts'
@@ -11,9 +12,9 @@ export function Headline({ page, children }: { readonly page: PageState; readonl
   const clients = page.nodes.length - nodes.length
   const troubled = page.clients.find((client) => troubleOfClient(client) !== undefined)
   const up = nodes.filter(({ status }) => status !== 'unreachable').length
-  const inNeed = groups.filter(({ health }) => health === 'at-risk' || health === 'stopped')
+  const inNeed = groups.filter((group) => group.health === 'at-risk' || isCritical(group))
   const [first] = inNeed
-  const isStopped = inNeed.some(({ health }) => health === 'stopped')
+  const isStopped = inNeed.some(isCritical)
   const logged = warnings.length + omitted.warnings
   return (
     <header class="top">

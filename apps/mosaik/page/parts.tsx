@@ -9,6 +9,9 @@ export type Tone = 'good' | 'warn' | 'bad' | 'quiet'
 export const HEALTH: Readonly<Record<GroupState['health'], { readonly tone: Tone; readonly text: string }>> = {
   ok: { tone: 'good', text: 'healthy' },
   'at-risk': { tone: 'warn', text: 'at risk' },
+  full: { tone: 'bad', text: 'full' },
+  failed: { tone: 'bad', text: 'failed' },
+  unopened: { tone: 'warn', text: 'unopened' },
   stopped: { tone: 'bad', text: 'stopped' },
   unknown: { tone: 'quiet', text: 'unknown' },
 }
@@ -57,7 +60,7 @@ export function Pips({ group: { voters, health } }: { readonly group: GroupState
   return (
     <span class="pips">
       {voters.total <= MAX_PIPS && Array.from({ length: voters.total }, (_, i) => <i class={i < voters.up ? 'up' : 'down'} />)}
-      <span>{health === 'unknown' ? '–' : `${voters.up} of ${voters.total}`}</span>
+      <span>{health === 'unknown' || voters.total === 0 ? '–' : `${voters.up} of ${voters.total}`}</span>
     </span>
   )
 }

@@ -1,13 +1,14 @@
 import { type GroupId, type MetricsScope, MosaikError, shortId, uniqueId } from '@mosaik/core'
 import { check, metricsScope, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
 import type { Groups } from '@mosaik/raft'
-import type { ClientGroups, FeedSink, GroupClient } from '@mosaik/raft/internal'
+import type { ClientGroups, FeedSink, GroupClient, GroupCondition } from '@mosaik/raft/internal'
 import { ClientLog } from './database/client/client-log.ts'
 import { NodeDatabase } from './database/database.ts'
 import type { DatabaseMachine } from './database/machine/machine.ts'
 import { assertSameOptions, DATABASE, joinOptionsOf } from './database/options.ts'
 import { standaloneWarner } from './database/standalone-warning.ts'
 import { checkName, type DefinitionParts, replicaOptionsOf } from './definition.ts'
+import { conditionOf } from './host/condition.ts'
 import { GroupLog, type JoinedGroup } from './host/group-log.ts'
 import { CollectionRuntime } from './host/runtime.ts'
 import type { CollectionLog } from './host/log.ts'
@@ -71,6 +72,18 @@ class NodeCollections extends OpenHandles {
     this.#memory = new MemoryBudget(limits, replicaLoggerOf(endpoint), this.#metrics, labels, (share) =>
       groups.reportMemory?.(limits.total, share),
     )
+    groups.consult?.(() => this.#conditions())
+  }
+
+  #conditions(): ReadonlyMap<GroupId, GroupCondition> {
+    const conditions = new Map<GroupId, GroupCondition>()
+    const add = (log: CollectionLog, isOnline: boolean, isLimited: boolean): void => {
+      const condition = conditionOf(log, isOnline, isLimited ? this.#memory : undefined)
+      if (condition !== undefined) conditions.set(log.id, condition)
+    }
+    for (const { host, parts } of this.#standalone.values()) add(host.log, host.root.isOnline, parts.kind !== 'locks')
+    for (const { host, isOnline } of this.#databases.values()) add(host.log, isOnline, true)
+    return conditions
   }
 
   describe(): readonly CollectionDescription[] {

@@ -4,6 +4,7 @@ import { resolveRules } from '@mosaik/discovery/internal'
 import { recordHistory } from './driver/recorder.ts'
 import { NodeReporter } from './driver/reporter.ts'
 import { ReportServer } from './driver/server.ts'
+import { tagWhileUnready } from './driver/unready-tag.ts'
 import type { Inspected, InspectorOptions } from './types.ts'
 
 const INSPECTOR = optionNames<InspectorOptions>('createInspector', { serve: true, names: true, requireTicket: true })
@@ -30,6 +31,7 @@ export function createInspector(node: Inspected, options: InspectorOptions = {})
   const closed = new AbortController()
   const reporter = new NodeReporter(node, recordHistory(node, closed.signal), areNamesShown)
   const server = isServing ? new ReportServer(node.discovery, reporter, tickets) : undefined
+  if (!isServing) tagWhileUnready(node, closed.signal)
   reporters.set(endpoint, reporter)
   return {
     [Symbol.dispose]: () => {

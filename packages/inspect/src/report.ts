@@ -18,6 +18,12 @@ export interface NodeReport {
    * The node's handlers and callers, the busiest first. Missing if it has none, or runs a release without functions.
    */
   readonly functions?: readonly FunctionReport[]
+  /**
+   * The state of each group that the node has open, as a member or as a client, or whose store it has not opened. Those in
+   * trouble come first. Missing before release 0.14.
+   */
+  readonly groupList?: readonly ListedGroupReport[]
+  /** The details of the node's running members. */
   readonly groups: readonly GroupReport[]
   /** The standalone collections. */
   readonly collections: readonly CollectionReport[]
@@ -58,7 +64,7 @@ export interface NodeReport {
    */
   readonly history?: readonly HistoryEvent[]
   /** For each list that was truncated to fit the report's limits, the number of omitted items. */
-  readonly omitted: Readonly<Partial<Record<ReportList | 'functions' | 'databases' | 'clientOf', number>>>
+  readonly omitted: Readonly<Partial<Record<ReportList | 'functions' | 'databases' | 'clientOf' | 'groupList', number>>>
 }
 
 export type ReportList = 'links' | 'streams' | 'groups' | 'collections' | 'warnings' | 'disks'
@@ -193,6 +199,32 @@ export interface CallPeerReport {
   readonly peerId: PeerId
   readonly total: CallCounts
   readonly rate: CallCounts | undefined
+}
+
+/** The state of one group on the reporting node. */
+export interface ListedGroupReport {
+  /** Undefined only for a store whose path has just a part of the id. */
+  readonly id: GroupId | undefined
+  /** The group's name. Undefined if the node withholds names, or the group has none that is public. */
+  readonly name: string | undefined
+  /** `group` for a plain group, `database`, or the kind of a standalone collection. An unopened store of one has `collection`. */
+  readonly kind: string
+  readonly role: 'member' | 'client' | 'stored'
+  /**
+   * - `loading`: it opens its store, or catches up.
+   * - `waiting`: it has no leader, or something else keeps it from catching up.
+   * - `serving`: it completes calls.
+   * - `full`: it serves, but refuses writes that add data.
+   * - `failed`: it has stopped after an error, or waits to reopen its store.
+   * - `unopened`: its store lies in the data directory, and nothing has opened it.
+   */
+  readonly state: 'loading' | 'waiting' | 'serving' | 'full' | 'failed' | 'unopened'
+  /** The node's own explanation of any state but `serving`. */
+  readonly reason: string | undefined
+  /** Where the group keeps its state. With `none`, it only elects a leader. Undefined for a store that does not say. */
+  readonly machine: 'none' | 'memory' | 'disk' | undefined
+  /** The path of an unopened store. Missing if the node withholds names. */
+  readonly directory?: string | undefined
 }
 
 export interface GroupReport {
@@ -425,5 +457,10 @@ export interface DiskReport {
   readonly groups: readonly GroupId[]
   /** Free space available to the node, in bytes. */
   readonly free: number
+  /**
+   * The node's verdict, which allows for the next snapshots of its groups. With `short`, writes that add data will soon
+   * be refused. With `full`, they are refused unless a majority of the voters has room. Missing before release 0.14.
+   */
+  readonly room?: 'enough' | 'short' | 'full' | undefined
   readonly size: number
 }

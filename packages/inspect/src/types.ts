@@ -14,7 +14,7 @@ export interface Inspectable {
 export interface Inspected extends Inspectable {
   readonly streams: Pick<Streams, 'describe'>
   readonly functions?: Pick<Functions, 'describe'>
-  readonly groups: Pick<Groups, 'describe' | 'onTransition' | 'unopenedStores'>
+  readonly groups: Pick<Groups, 'describe' | 'onTransition' | 'list' | 'findStores'>
   readonly collections: Pick<Collections, 'describe' | 'describeDatabases' | 'describeMemory'>
 }
 

@@ -1,10 +1,8 @@
 import { sleep } from '@mosaik/core'
+import { unreadyAmong } from '@mosaik/raft/internal'
 import type { Network } from './types.ts'
 
 const POLL_MS = 20
-
-/** What the descriptions of collections and of databases have in common. */
-type Described = Omit<ReturnType<NonNullable<Network['collections']['describeDatabases']>>[number], 'largest'>
 
 /**
  * Returns two functions that say why a node is not ready. `awaited` is for `ready()`, and always counts streams that are
@@ -13,7 +11,7 @@ type Described = Omit<ReturnType<NonNullable<Network['collections']['describeDat
  * a group that waits for other replicas to open it.
  */
 export function createReadiness(
-  layers: Pick<Network, 'discovery' | 'streams' | 'groups' | 'collections'>,
+  layers: Pick<Network, 'discovery' | 'streams' | 'groups'>,
   isStopping: () => boolean,
 ): Record<'reasons' | 'awaited', () => readonly string[]> {
   let wasReady = false
@@ -28,31 +26,15 @@ export function createReadiness(
   return { reasons: () => list(!wasReady), awaited: () => list(true) }
 }
 
-function unreadyReasons(
-  { discovery, groups, collections }: Pick<Network, 'discovery' | 'groups' | 'collections'>,
-  isStrict: boolean,
-): readonly string[] {
-  const unready = groups.unready()
-  const behind = (noun: string, all: readonly Described[] = []): string[] =>
-    all
-      .filter(
-        ({ isOnline, group, client }) =>
-          (!isOnline || (isStrict && client?.missing !== undefined)) && !unready.some(({ id }) => id === group),
-      )
-      .map(({ name, options, client }) => {
-        const title = options.secret === undefined ? `${noun} ${name}` : `a ${noun}`
-        return client?.missing === undefined ? `${title} is catching up` : `${title}: ${client.missing}`
-      })
+function unreadyReasons({ discovery, groups }: Pick<Network, 'discovery' | 'groups'>, isStrict: boolean): readonly string[] {
   return [
     ...(discovery.isBootstrapping === true && discovery.catalog.value.size === 0 ? ['no bootstrap node has responded yet'] : []),
     ...(discovery.isBootstrapping === true && discovery.isLoading === true && discovery.catalog.value.size > 0
       ? ['the catalog is still arriving']
       : []),
-    ...unready
+    ...unreadyAmong(groups.list?.() ?? [])
       .filter(({ isExcused, isExcusedSoon }) => isExcused !== true && (isStrict || isExcusedSoon !== true))
       .map(({ reason }) => reason),
-    ...behind('collection', collections.describe()),
-    ...behind('database', collections.describeDatabases?.()),
   ]
 }
 
@@ -61,14 +43,13 @@ function unreadyReasons(
  * or a client that has failed or has dropped a copy, because it will never become ready.
  */
 export async function untilReady(
-  { groups, collections }: Pick<Network, 'groups' | 'collections'>,
+  { groups }: Pick<Network, 'groups'>,
   reasons: () => readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
   signal.throwIfAborted()
   while (reasons().length > 0) {
-    for (const { error } of groups.unready()) if (error !== undefined) throw error
-    for (const { client } of collections.describeDatabases?.() ?? []) if (client?.error !== undefined) throw client.error
+    for (const { error } of unreadyAmong(groups.list?.() ?? [])) if (error !== undefined) throw error
     await sleep(groups.endpoint.clock, POLL_MS, { signal })
   }
 }

@@ -1,6 +1,7 @@
 /** Checks the options of `join`, also against those of an earlier join of the same group. */
 import { type GroupId, MosaikError } from '@mosaik/core'
 import { check, shareValidators } from '@mosaik/core/internal'
+import type { MachinePlace } from './listed-group.ts'
 import type { GroupLabel } from './bond/types.ts'
 import { initialStateIfAny } from './driver/checkpoint/backup.ts'
 import { type AnyMachine, GuardedMachine, isKeyed } from './driver/machine/guarded-machine.ts'
@@ -16,6 +17,7 @@ export interface Joined {
   readonly member: GroupMember
   readonly machine: AnyMachine
   /** The group's name in log lines and errors. */
+  readonly place: MachinePlace
   readonly title: string
   handles: number
   /**

@@ -2,6 +2,7 @@ import { Argument, type ProgramCommand, type Run } from '@mosaik/cli'
 import { connectToNetwork } from '../connect.ts'
 import { displacedLines, unreportedCount } from '../monitor/collections.ts'
 import type { Overview } from '../monitor/index.ts'
+import { unopenedGroups } from '../monitor/stores.ts'
 import { createScreen, type Screen } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
 import {
@@ -34,7 +35,8 @@ export const ls: ProgramCommand<{ readonly what: Kind }> = {
     const { options, output, signal } = run
     using client = await connectToNetwork(run, 'looking')
     const hasRates = options.what === 'streams' || options.what === 'functions'
-    const overview = await client.monitor.refresh({ signal, ...(hasRates && { measure: MEASURE_MS }) })
+    const found = await client.monitor.refresh({ signal, ...(hasRates && { measure: MEASURE_MS }) })
+    const overview = { ...found, groups: [...found.groups, ...unopenedGroups(found)] }
     for (const value of valuesOf(overview, options.what)) output.value(value)
     show(overview, options.what, createScreen(output, options))
   },

@@ -10,7 +10,15 @@ import { formatBytes, formatCount, formatDuration, formatLatency, formatList, pl
 
 type Row = readonly (Cell | string)[]
 
-export const HEALTH_COLOURS: Readonly<Record<GroupHealth, Colour>> = { ok: 'green', 'at-risk': 'yellow', stopped: 'red', unknown: 'gray' }
+export const HEALTH_COLOURS: Readonly<Record<GroupHealth, Colour>> = {
+  ok: 'green',
+  'at-risk': 'yellow',
+  full: 'red',
+  failed: 'red',
+  stopped: 'red',
+  unknown: 'gray',
+  unopened: 'yellow',
+}
 
 export const NODE_COLUMNS: readonly TableColumn[] = [
   { title: 'NODE', min: 12 },
@@ -68,18 +76,18 @@ export function headline({ nodes, groups, streams, functions, warnings }: Overvi
   const listed = nodes.filter(({ isVisitor }) => !isVisitor)
   const members = listed.filter(({ isClient }) => isClient !== true)
   const gone = members.filter(({ status }) => status === 'unreachable').length
-  const [stopped, risky] = [
-    groups.filter(({ health }) => health === 'stopped').length,
-    groups.filter(({ health }) => health === 'at-risk').length,
-  ]
+  const { stopped = [], failed = [], full = [], 'at-risk': risky = [] } = Object.groupBy(groups, ({ health }) => health)
+  const unchecked = groups.filter(({ isUnchecked }) => isUnchecked)
   const dropping = streams.filter(isDropping).length
   const failing = functions.filter(isFailing).length
   const parts = [
     plural(members.length - gone, 'node') + (gone > 0 ? ' up' : ''),
     listed.length > members.length && plural(listed.length - members.length, 'client'),
     gone > 0 && paint('red', `${gone} unreachable`),
-    stopped > 0 && paint('red', `${plural(stopped, 'group')} stopped`),
-    risky > 0 && paint('yellow', `${plural(risky, 'group')} at risk`),
+    ...Object.entries({ stopped, failed, full, unchecked }).map(
+      ([state, { length }]) => length > 0 && paint('red', `${plural(length, 'group')} ${state}`),
+    ),
+    risky.length > 0 && paint('yellow', `${plural(risky.length, 'group')} at risk`),
     dropping > 0 && paint('red', `${plural(dropping, 'stream')} dropping`),
     failing > 0 && paint('red', `${plural(failing, 'function')} failing`),
     warnings.length > 0 && paint('yellow', `${plural(warnings.length, 'warning')} in the last hour`),
@@ -156,7 +164,7 @@ export function groupRows({ groups, nodes }: Overview): readonly Row[] {
   return groups.map((group) => {
     const { kind, health, leader, term, voters, mayLose } = group
     const colour = HEALTH_COLOURS[health]
-    const isKnown = health !== 'unknown'
+    const isKnown = health !== 'unknown' && group.members.length + term > 0
     return [
       nameOrId(group),
       sanitize(kind),

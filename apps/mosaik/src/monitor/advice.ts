@@ -1,11 +1,13 @@
 // The live page imports this file, so it must import nothing that needs Node.
-import { formatDuration, plural } from '../terminal/units.ts'
-import type { GroupState, MemberState, SideState } from './types.ts'
+import { formatDuration, formatList, plural } from '../terminal/units.ts'
+import type { GroupState, HolderState, MemberState, SideState } from './types.ts'
 
 /** Lag in log entries above which a voter counts as slow rather than briefly behind. */
 const FAR_BEHIND = 10_000
 /** Smallest number of voters that tolerates one failure. */
 const MIN_SAFE_VOTERS = 3
+/** Maximum number of different reasons that the advice on one group quotes. */
+const MAX_QUOTED = 4
 const ORIGINS = { founded: 'founded', recovered: 'recovered by recover()', restored: 'restored from a backup' } as const
 
 export const CONFLICT_STEPS = '"End a conflict" in docs/lost-disks.md'
@@ -25,18 +27,19 @@ export function describeSide({ lineage, members, commands, origin, foundedAgo, h
  * @param now current time, ms since the epoch
  */
 export function groupAdvice(group: GroupState, now: number): readonly string[] {
-  const { health, members, missing, rivals, voters, conflict } = group
+  const { health, members, rivals, voters, conflict } = group
   // The usual remedies would mislead: no firewall keeps the sides apart, and a recovery would add a third.
   if (conflict !== undefined) return [`Each side has commands of its own: ${conflict.map(describeSide).join('; ')}.`, ENDING_A_CONFLICT]
-  // A member that has reported its store is running.
-  const { gone = [], cutOff = [] } = Object.groupBy(missingVoters(group), ({ isDurable }) => (isDurable === undefined ? 'gone' : 'cutOff'))
+  const { explained = [], notOpen = [], gone = [], cutOff = [] } = Object.groupBy(missingVoters(group), (each) => absenceOf(each, group))
   const learners = members.filter(({ standing, isReachable }) => standing === 'learner' && isReachable)
-  const apart = members.filter(({ standing }) => standing === 'apart')
+  const { told = [], apart = [] } = Object.groupBy(
+    members.filter(({ standing }) => standing === 'apart'),
+    (each) => (reasonOf(each, group) === undefined ? 'apart' : 'told'),
+  )
   const slow = members.filter(({ standing, lag }) => standing === 'voter' && (lag ?? 0) > FAR_BEHIND)
-  const advice: string[] = []
-  if (health === 'unknown' && members.some(({ isReachable }) => isReachable))
-    advice.push("Check the members' option inspect. A node without createNetwork sends reports only if it calls createInspector.")
-  if (health === 'stopped') advice.push(`Writes wait: ${missing ?? 'no leader is known'}.`)
+  const advice = [...unknownAdvice(group), ...ownReasons(group, [...explained, ...told]), ...notOpen.map(describeNotOpen)]
+  if (health === 'unopened')
+    advice.push('No node has it open. If a release has changed a key, secret or version, the earlier data is here.')
   if (health === 'at-risk' && learners.length > 0) {
     advice.push(`Wait for ${namesOf(learners)} to get a vote: a learner must catch up first, and needs a disk if the voters have one.`)
   }
@@ -49,7 +52,7 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
       `Check that their volumes are mounted. If their disks are lost for good, start replacements with empty data directories, and then run: mosaik group NAME recover${secret}. Writes that only those disks had are then lost. If such a disk turns up later, move its data directory away. docs/lost-disks.md has the steps.`,
     )
   }
-  if (health === 'at-risk' && learners.length === 0) {
+  if (health === 'at-risk' && learners.length + explained.length + notOpen.length + told.length === 0) {
     advice.push(
       gone.length + cutOff.length > 0
         ? 'Or start the program on another machine: a new member replaces a lost voter.'
@@ -62,6 +65,80 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
     advice.push(`${namesOf(apart)} is in the group but has no connection to the leader: check for a firewall or an expired ticket.`)
   if (slow.length > 0) advice.push(`${namesOf(slow)} is far behind: check its disk, its CPU and its link.`)
   return advice
+}
+
+/** Says why no member serves a group, in the words of its nodes. Undefined if it has a leader, or if no node says. */
+export function whyUnserved(group: GroupState): string | undefined {
+  return group.leader === undefined ? ownReasons(group, []).join(' ') || undefined : undefined
+}
+
+/** Whether something does not work: `doctor` then exits with 1, and the page's notice is critical. */
+export function isCritical({ health, conflict, isUnchecked }: GroupState): boolean {
+  return health === 'stopped' || health === 'failed' || health === 'full' || conflict !== undefined || isUnchecked === true
+}
+
+/** Whether a group gets a finding and a notice. */
+export function needsAttention({ health, rivals }: GroupState): boolean {
+  return health !== 'ok' || rivals.length > 0
+}
+
+function unknownAdvice({ health, members, isUnchecked }: GroupState): readonly string[] {
+  if (health !== 'unknown') return []
+  if (members.length > 0 && members.every(({ isReachable }) => !isReachable)) return [`Start ${namesOf(members)} again.`]
+  const option = 'A node without createNetwork sends reports only if it calls createInspector.'
+  return [
+    isUnchecked
+      ? `Check /readyz on ${namesOf(members)}, their load, and their option inspect.`
+      : `Check the members' option inspect. ${option}`,
+  ]
+}
+
+/** Quotes the nodes on which the group has failed or is full, the one that knows why it has stopped, and the `absent` members. */
+function ownReasons({ health, holders, missing }: GroupState, absent: readonly MemberState[]): readonly string[] {
+  const inState = (wanted: HolderState['state']): HolderState[] => holders.filter(({ state }) => state === wanted)
+  const failed = inState('failed')
+  // A client only repeats what its replica has said.
+  const { member: full = inState('full') } = Object.groupBy(inState('full'), ({ role }) => role)
+  const ids = new Set(absent.map(({ peerId }) => peerId))
+  const isUnexplained = health === 'stopped' && missing === undefined
+  const others = holders.filter(
+    ({ peerId, role, state, reason }) =>
+      (state === 'waiting' || state === 'loading') && reason !== missing && (isUnexplained || (role === 'member' && ids.has(peerId))),
+  )
+  const hasMembers = holders.some(({ role }) => role === 'member')
+  const isRepeated = failed.some(({ reason }) => reason === missing)
+  const stop = hasMembers ? `Writes wait: ${missing ?? 'no leader is known'}.` : 'No running node is a member of it.'
+  return [
+    ...quote(failed, 'It has failed on'),
+    ...(health === 'stopped' && !isRepeated ? [stop] : []),
+    ...quote(full, 'It is full on'),
+    ...quote(others, 'On'),
+  ]
+}
+
+function quote(holders: readonly HolderState[], opening: string): readonly string[] {
+  const byReason = Map.groupBy(holders, ({ reason }) => reason ?? 'it gives no reason')
+  return Array.from(byReason, ([reason, those]) => `${opening} ${formatList(those.map(({ node }) => node))}: ${reason}.`).slice(
+    0,
+    MAX_QUOTED,
+  )
+}
+
+function reasonOf({ peerId }: MemberState, { holders }: GroupState): string | undefined {
+  return holders.find((holder) => holder.peerId === peerId && holder.role === 'member' && holder.state !== 'full')?.reason
+}
+
+function absenceOf(member: MemberState, group: GroupState): 'explained' | 'notOpen' | 'gone' | 'cutOff' {
+  if (reasonOf(member, group) !== undefined) return 'explained'
+  if (member.notOpen !== undefined) return 'notOpen'
+  // A member that has reported its store is running.
+  return member.isDurable === undefined ? 'gone' : 'cutOff'
+}
+
+function describeNotOpen({ name, notOpen }: MemberState): string {
+  return notOpen?.namesake === undefined
+    ? `${name} runs, but not this group: check its release and its /readyz.`
+    : `${name} has another group of this name open, and says of it: ${notOpen.namesake}.`
 }
 
 /**

@@ -1,7 +1,9 @@
 import { shortId } from '@mosaik/core'
 import { formatBytes, formatCount, formatDuration, formatList, plural } from '../terminal/units.ts'
-import { groupAdvice } from './advice.ts'
+import { groupAdvice, isCritical, needsAttention } from './advice.ts'
+import { troubleOfClient } from './clients.ts'
 import { functionTitle, isInTrouble } from './functions.ts'
+import { diskFindings, storeFindings } from './stores.ts'
 import { isDropping } from './streams.ts'
 import { referenceOf } from './collections.ts'
 import type { CollectionState, FunctionState, GroupState, MemberState, NodeState, Overview, StreamEdge, StreamState } from './types.ts'
@@ -37,7 +39,7 @@ const QUEUES_NAMED = 10
 
 /** Returns the alerts at `now` (ms since the epoch), the most severe first. */
 export function listAlerts(overview: Overview, now: number): readonly Alert[] {
-  const inNeed = overview.groups.filter(({ health, rivals }) => health === 'stopped' || health === 'at-risk' || rivals.length > 0)
+  const inNeed = overview.groups.filter(needsAttention)
   const named = new Set(inNeed.flatMap(({ members }) => members.filter(isAbsent).map(({ peerId }) => peerId)))
   const gone = overview.nodes.filter(({ status, isVisitor, peerId }) => status === 'unreachable' && !isVisitor && !named.has(peerId))
   const alerts = [
@@ -45,6 +47,8 @@ export function listAlerts(overview: Overview, now: number): readonly Alert[] {
     ...overview.streams.filter(isDropping).map((stream) => streamAlert(stream)),
     ...overview.functions.filter(isInTrouble).slice(0, FUNCTIONS_NAMED).map(functionAlert),
     ...nodeAlerts(gone, overview.groups, now),
+    ...storageAlerts(overview),
+    ...clientAlerts(overview),
     ...failedJobAlerts(overview.collections),
   ]
   return alerts.toSorted((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'))
@@ -60,11 +64,11 @@ function isAbsent({ isReachable, standing }: MemberState): boolean {
  */
 function groupAlerts(groups: readonly GroupState[], now: number): readonly Alert[] {
   const told = groups.map((group) => ({ group, text: groupAdvice(group, now).slice(0, ADVICE).join(' ') }))
-  const alike = Map.groupBy(told, ({ group, text }) => `${group.health} ${text}`)
+  const alike = Map.groupBy(told, ({ group, text }) => `${group.health} ${isCritical(group)} ${text}`)
   return Array.from(alike.values(), ([first, ...others]) => {
     const { group, text } = first as (typeof told)[number]
     const who = others.length === 0 ? titleOf(group) : `${titleOf(group)} and ${plural(others.length, 'other group')}`
-    const severity = group.health === 'stopped' || group.rivals.length > 0 || group.conflict !== undefined ? 'critical' : 'warning'
+    const severity = isCritical(group) || group.rivals.length > 0 ? 'critical' : 'warning'
     return { severity, about: { kind: 'group', id: group.id }, title: troubleOf(who, group), text }
   })
 }
@@ -72,7 +76,38 @@ function groupAlerts(groups: readonly GroupState[], now: number): readonly Alert
 function troubleOf(who: string, { health, rivals, conflict }: GroupState): string {
   if (conflict !== undefined) return `A conflict in ${who}`
   if (health === 'stopped') return `${who} cannot be written to`
+  if (health === 'failed') return `A failure in ${who}`
+  if (health === 'full') return `${who} cannot take new data`
+  if (health === 'unknown') return `${who} could not be checked`
   return rivals.length > 0 ? `Two leaders in ${who}` : `${who} cannot afford to lose another member`
+}
+
+/** Returns the alerts for disks that are short of room, and for stores that nothing has opened. */
+function storageAlerts(overview: Overview): readonly Alert[] {
+  const disks = diskFindings(overview.nodes).map(({ node, finding }): Alert => {
+    const severity = finding.verdict === 'problem' ? 'critical' : 'warning'
+    const title = `A disk of ${node.name} is ${severity === 'critical' ? 'full' : 'short of room'}`
+    return { severity, about: { kind: 'node', id: node.peerId }, title, text: `${finding.text}; ${finding.help}.` }
+  })
+  const stores = overview.nodes.flatMap((node): Alert[] => {
+    const last = storeFindings(node, overview).at(-1)
+    const title = `${node.name} has ${plural(node.report?.unopenedStores?.count ?? 0, 'unopened store')}`
+    return last === undefined
+      ? []
+      : [{ severity: 'warning', about: { kind: 'node', id: node.peerId }, title, text: `Check the program: ${last.help}.` }]
+  })
+  const bySeverity = disks.toSorted((a, b) => a.severity.localeCompare(b.severity))
+  return [...bySeverity.slice(0, NODES_NAMED), ...stores.slice(0, NODES_NAMED)]
+}
+
+/** Returns one alert for the clients in trouble, except those whose group has a critical alert. */
+function clientAlerts({ clients, groups }: Overview): readonly Alert[] {
+  const covered = new Set(groups.filter(isCritical).map(({ id }) => id))
+  const troubled = clients.filter((client) => troubleOfClient(client) !== undefined && !covered.has(client.group))
+  const [first] = troubled
+  if (first === undefined) return []
+  const title = `Not ready or slow: ${formatList([...new Set(troubled.map(({ name }) => name))])}`
+  return [{ severity: 'warning', about: { kind: 'node', id: first.peerId }, title, text: `${first.name}: ${troubleOfClient(first)}.` }]
 }
 
 /** Names the consumer that drops the most items, and states whether the consumer or its connection is too slow. */

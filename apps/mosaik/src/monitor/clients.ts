@@ -1,4 +1,5 @@
 import { formatBytes, plural } from '../terminal/units.ts'
+import { groupListOf } from './holders.ts'
 import { byName, type NameOf, type ObservedNode } from './observed-node.ts'
 import type { ClientState } from './types.ts'
 
@@ -28,8 +29,12 @@ export function clientStates(observed: readonly ObservedNode[], nameOf: NameOf):
   )
   const states = new Map(served.map((state) => [state.peerId + state.group, state]))
   for (const { peerId, report } of observed)
-    for (const { name: database, group, replica: by, missing } of report?.clientOf ?? []) {
+    for (const { id: group, name: database, role, state, reason } of groupListOf(report)) {
+      if (role !== 'client' || group === undefined) continue
       const known = states.get(peerId + group)
+      const missing = state === 'full' ? undefined : reason
+      // Only the client of a database names its replica.
+      const { replica: by } = report?.clientOf?.find((each) => each.group === group) ?? { replica: known?.replica?.peerId }
       const { lag, queuedBytes = 0 } = (known?.replica?.peerId === by ? known : undefined) ?? {}
       const replica = by && { peerId: by, name: nameOf(by) }
       states.set(peerId + group, { peerId, name: nameOf(peerId), group, database, replica, lag, queuedBytes, missing })

@@ -1,7 +1,8 @@
 import type { GroupId, PeerId } from '@mosaik/core'
 import type { GroupReport, MemberReport } from '@mosaik/inspect'
-import { byName, type NameOf, type ObservedNode } from './observed-node.ts'
-import type { GroupHealth, GroupState, MemberRole, MemberState, SideState } from './types.ts'
+import { groupListOf, type Holding, holdingsOf } from './holders.ts'
+import { byName, type NameOf, type ObservedNode, readable } from './observed-node.ts'
+import type { GroupHealth, GroupState, HolderState, MemberRole, MemberState, SideState } from './types.ts'
 
 /** One member's report about a group. */
 interface MemberStatement {
@@ -10,8 +11,9 @@ interface MemberStatement {
   readonly report: GroupReport
 }
 
-const BY_URGENCY: readonly GroupHealth[] = ['stopped', 'at-risk', 'unknown', 'ok']
+const BY_URGENCY: readonly GroupHealth[] = ['stopped', 'failed', 'full', 'at-risk', 'unknown', 'ok']
 const NO_ANSWER: ReadonlySet<string | undefined> = new Set(['ERR_UNREACHABLE', 'ERR_TIMEOUT'])
+const REFUSALS: ReadonlySet<string | undefined> = new Set(['ERR_NOT_SERVED', 'ERR_NOT_ALLOWED'])
 const STANDINGS: readonly MemberRole[] = ['voter', 'learner', 'observer', 'apart', 'gone', 'unknown']
 
 /**
@@ -25,27 +27,45 @@ export function groupStates(observed: readonly ObservedNode[], nameOf: NameOf, v
     for (const id of by.groups) getOrCreateList(claimed, id).push(by)
     for (const report of by.report?.groups ?? []) getOrCreateList(statements, report.id).push({ by, at: by.report?.at ?? 0, report })
   }
-  return [...new Set([...statements.keys(), ...claimed.keys()])]
-    .map((id) => groupState(id, statements.get(id) ?? [], claimed.get(id) ?? [], nameOf))
+  const holdings = holdingsOf(observed, nameOf)
+  const nodes = new Map(observed.map((node) => [node.peerId, node]))
+  return [...new Set([...statements.keys(), ...claimed.keys(), ...holdings.keys()])]
+    .map((id) => groupState(id, statements.get(id) ?? [], claimed.get(id) ?? [], holdings.get(id) ?? [], nameOf))
     .map((group) => ({
       ...group,
-      members: group.members.filter(({ peerId, standing }) => standing !== 'observer' || !visitors.has(peerId)),
+      members: group.members
+        .filter(({ peerId, standing }) => standing !== 'observer' || !visitors.has(peerId))
+        .map((member) => (member.isReachable ? member : { ...member, ...notOpenOn(nodes.get(member.peerId), group, nameOf) })),
     }))
     .toSorted((a, b) => BY_URGENCY.indexOf(a.health) - BY_URGENCY.indexOf(b.health) || byName(a, b))
 }
 
-function groupState(id: GroupId, statements: readonly MemberStatement[], claimed: readonly ObservedNode[], nameOf: NameOf): GroupState {
+function groupState(
+  id: GroupId,
+  statements: readonly MemberStatement[],
+  claimed: readonly ObservedNode[],
+  holdings: readonly Holding[],
+  nameOf: NameOf,
+): GroupState {
   const [authority] = statements.toSorted(byAuthority)
-  const named = [...statements.map(({ report }) => report), ...claimed.flatMap(({ names }) => names.get(id) ?? [])]
+  const named = [
+    ...statements.map(({ report }) => report),
+    ...claimed.flatMap(({ names }) => names.get(id) ?? []),
+    ...holdings.map(({ listed }) => listed),
+  ]
   const shown = named.find(({ name }) => name !== undefined)
   const report = authority?.report
   const voters = report?.voters ?? { total: 0, up: 0, needed: 1 }
   const conflict = sidesAmong(statements, nameOf)
+  const holders = holdings.map(({ holder }) => holder)
+  const announcers = claimed.filter(({ isVisitor }) => !isVisitor)
+  const health = report === undefined ? healthWithoutDetails(holders, announcers) : healthOf(report, holders, conflict.length > 0)
+  const machine = holdings.find(({ listed }) => listed.machine !== undefined)?.listed.machine
   return {
     id,
     name: shown?.name,
     kind: shown?.kind ?? 'group',
-    health: healthOf(report, conflict.length > 0),
+    health,
     leader: report?.leader,
     term: report?.term ?? 0,
     committed: Math.max(0, ...statements.map(({ report: { committed } }) => committed)),
@@ -53,7 +73,10 @@ function groupState(id: GroupId, statements: readonly MemberStatement[], claimed
     voters,
     mayLose: report?.mayLose ?? 0,
     members: membersOf(authority, statements, claimed, nameOf),
-    missing: report?.leader === undefined ? report?.missing : undefined,
+    holders,
+    ...(machine !== undefined && { machine }),
+    ...(health === 'unknown' && announcers.length > 0 && announcers.every(isBeyondChecking) && { isUnchecked: true }),
+    missing: report?.leader === undefined ? report?.missing && readable(report.missing, nameOf) : undefined,
     rivals: rivalsAmong(statements),
     ...(conflict.length > 0 && { conflict }),
   }
@@ -73,9 +96,37 @@ function byAuthority({ report: a }: MemberStatement, { report: b }: MemberStatem
   )
 }
 
-function healthOf(report: GroupReport | undefined, isInConflict: boolean): GroupHealth {
-  if (report === undefined) return 'unknown'
+/** Returns the health of a group of which no running member has sent the details. */
+function healthWithoutDetails(holders: readonly HolderState[], announcers: readonly ObservedNode[]): GroupHealth {
+  const trouble = troubleAmong(holders)
+  if (trouble !== undefined) return trouble
+  // A member that has not listed the group may serve it: its report is missing, too long, or older than the catalog.
+  const listing = new Set(holders.map(({ peerId }) => peerId))
+  const maySurvive = announcers.some(({ peerId, unreachableSince }) => unreachableSince === undefined && !listing.has(peerId))
+  return holders.length === 0 || maySurvive || holders.some(({ state }) => state === 'serving') ? 'unknown' : 'stopped'
+}
+
+function troubleAmong(holders: readonly HolderState[]): 'failed' | 'full' | undefined {
+  return (['failed', 'full'] as const).find((trouble) => holders.some(({ state }) => state === trouble))
+}
+
+/** A node that refuses inspection does so on purpose, and one without a `problem` was not asked or has responded. */
+function isBeyondChecking({ unreachableSince, problem, isUnready }: ObservedNode): boolean {
+  return unreachableSince !== undefined || isUnready === true || (problem !== undefined && !REFUSALS.has(problem.code))
+}
+
+function notOpenOn(node: ObservedNode | undefined, { id, name }: GroupState, nameOf: NameOf): Pick<MemberState, 'notOpen'> {
+  if (node?.report === undefined || node.groups.has(id) || node.report.omitted.groupList !== undefined) return {}
+  const open = groupListOf(node.report).filter(({ role }) => role !== 'stored')
+  if (open.some((each) => each.id === id)) return {}
+  const namesake = open.find((each) => name !== undefined && each.name === name)
+  return { notOpen: { namesake: namesake && readable(namesake.reason ?? 'it serves', nameOf) } }
+}
+
+function healthOf(report: GroupReport, holders: readonly HolderState[], isInConflict: boolean): GroupHealth {
   if (report.leader === undefined || report.mayLose < 0) return 'stopped'
+  const trouble = troubleAmong(holders)
+  if (trouble !== undefined) return trouble
   // A side that serves can stay without a leader after a restart of its members.
   return report.mayLose === 0 || isInConflict ? 'at-risk' : 'ok'
 }

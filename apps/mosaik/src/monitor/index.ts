@@ -9,5 +9,5 @@ export type { FetchReport, Monitor, MonitorOptions } from './monitor.ts'
 export { isDropping } from './streams.ts'
 export { shortPeer } from './observed-node.ts'
 export type {
-  ClientState, CollectionState, GroupHealth, GroupState, MemberState, NodeState, NodeWarning, Overview, ReplicaState, CallEdge, FunctionEnd, FunctionState, StreamEdge, StreamState, TimelineEvent,
+  ClientState, CollectionState, GroupHealth, GroupState, HolderState, MemberState, NodeState, NodeWarning, Overview, ReplicaState, CallEdge, FunctionEnd, FunctionState, StreamEdge, StreamState, TimelineEvent,
 } from './types.ts' // prettier-ignore

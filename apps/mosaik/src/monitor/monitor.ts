@@ -1,5 +1,5 @@
 import { createWatch, MosaikError, type PeerId, sleep, type WaitOptions, type Watch } from '@mosaik/core'
-import { deadline, TRANSIENT_TAG, VISITOR_TAG } from '@mosaik/core/internal'
+import { deadline, TRANSIENT_TAG, UNREADY_TAG, VISITOR_TAG } from '@mosaik/core/internal'
 import type { Inspectable, InspectOptions, NodeReport } from '@mosaik/inspect'
 import { awaitedBy } from './awaited-peers.ts'
 import type { ObservedNode } from './observed-node.ts'
@@ -98,6 +98,7 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
         unreachableSince,
         isVisitor: entry.hasTag(VISITOR),
         isTransient: entry.hasTag(TRANSIENT_TAG),
+        isUnready: entry.hasTag(UNREADY_TAG),
         rtt: unreachableSince === undefined ? (discovery.rtt(peerId) ?? rtt) : undefined,
         drift,
         report: unreachableSince === undefined ? report : undefined,

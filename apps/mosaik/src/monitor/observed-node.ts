@@ -18,6 +18,8 @@ export interface ObservedNode {
   readonly isVisitor: boolean
   /** Whether the node may exit at any moment, as a client may. */
   readonly isTransient?: boolean
+  /** Whether the node serves no reports, and announces that one of its groups is not ready or is full. */
+  readonly isUnready?: boolean
   readonly rtt: number | undefined
   readonly drift: number | undefined
   readonly report: NodeReport | undefined
@@ -45,6 +47,11 @@ export function namesOf(observed: readonly Pick<ObservedNode, 'peerId' | 'label'
     if (label !== undefined) names.set(peerId, count.get(label) === 1 ? label : `${label} ${shortPeer(peerId)}`)
   }
   return (peer) => names.get(peer) ?? shortPeer(peer)
+}
+
+/** Replaces peer ids in a text with display names, and shortens other ids. */
+export function readable(text: string, nameOf: NameOf): string {
+  return text.replaceAll(/\b12D3Koo\w{45}\b/g, (peer) => nameOf(peer as PeerId)).replaceAll(/\b([0-9a-f]{10})[0-9a-f]{54}\b/g, '$1…')
 }
 
 /**

@@ -3,7 +3,9 @@ import { clientStates, exitedAmong } from './clients.ts'
 import { collectionStates, databaseStates } from './collections.ts'
 import { functionStates } from './functions.ts'
 import { groupStates } from './groups.ts'
-import { byName, type NameOf, namesOf, type ObservedNode, stemOf } from './observed-node.ts'
+import { groupListOf } from './holders.ts'
+import { byName, type NameOf, namesOf, type ObservedNode, readable, stemOf } from './observed-node.ts'
+import { storeStates } from './stores.ts'
 import { streamStates } from './streams.ts'
 import type { GroupState, NodeState, Overview, NodeWarning } from './types.ts'
 
@@ -24,18 +26,12 @@ function warningsOf(observed: readonly ObservedNode[], nameOf: NameOf): readonly
   const all = observed.flatMap(({ peerId, report }) => {
     if (report === undefined) return []
     const hasPeers = report.links.some((link) => members.has(link.peerId))
-    const hasLeaders =
-      report.groups.every(({ leader }) => leader !== undefined) && (report.clientOf ?? []).every(({ missing }) => missing === undefined)
+    const hasLeaders = groupListOf(report).every(({ state }) => state !== 'waiting' && state !== 'loading')
     return report.warnings
       .filter(({ text }) => !(hasPeers && FINDS_NO_PEER.test(text)) && !(hasLeaders && HAS_NO_LEADER.test(text)))
       .map((warning) => ({ ...warning, text: readable(warning.text, nameOf), peerId, name: nameOf(peerId) }))
   })
   return all.toSorted((a, b) => b.lastAt - a.lastAt)
-}
-
-/** Replaces peer ids in a text with display names, and shortens other ids. */
-function readable(text: string, nameOf: NameOf): string {
-  return text.replaceAll(/\b12D3Koo\w{45}\b/g, (peer) => nameOf(peer as PeerId)).replaceAll(/\b([0-9a-f]{10})[0-9a-f]{54}\b/g, '$1…')
 }
 
 interface Viewpoint {
@@ -71,6 +67,7 @@ export function buildOverview(
     collections: collectionStates(observed, groups, nameOf),
     databases: databaseStates(observed, groups, nameOf),
     clients: clientStates(observed, nameOf),
+    unopened: storeStates(observed, nameOf),
     warnings: warningsOf(observed, nameInCatalog),
     replaced: Array.from(successors, ([lost, by]) => ({ name: nameInCatalog(lost.peerId), by: nameInCatalog(by.peerId) })),
     timeline,

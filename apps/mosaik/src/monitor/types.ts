@@ -4,6 +4,7 @@ import type {
   CollectionReport,
   ConflictSideReport,
   HistoryEvent,
+  ListedGroupReport,
   NodeReport,
   Traffic,
   WarningReport,
@@ -23,7 +24,7 @@ export interface Overview {
    */
   readonly nodes: readonly NodeState[]
   /**
-   * All groups: those that need attention first, then by name. Streams are sorted the same way, and collections by
+   * All groups that a node has open: those that need attention first, then by name. Streams are sorted the same way, and collections by
    * name.
    */
   readonly groups: readonly GroupState[]
@@ -33,7 +34,9 @@ export interface Overview {
   readonly collections: readonly CollectionState[]
   /** The databases, with the `kind` `database` and their number of collections as `size`. `collections` has only their largest. */
   readonly databases: readonly CollectionState[]
-  /** One item for each client and database: those that wait or are slow first, then by name. */
+  /** The stores that their nodes have not opened. Nodes of release 0.13 have them only in their reports. */
+  readonly unopened: readonly StoreState[]
+  /** One item for each client and group: those that wait or are slow first, then by name. */
   readonly clients: readonly ClientState[]
   /**
    * All nodes' warnings of the last hour, the latest first. Warnings about waiting for peers or a leader are left out
@@ -149,10 +152,13 @@ export interface Problem {
  *
  * - `ok`: it tolerates the failure of another voter.
  * - `at-risk`: one more failure stops writes, or it serves beside members that are in conflict with it.
- * - `stopped`: it has no leader or no majority.
+ * - `full`: it refuses writes that add data.
+ * - `failed`: it has failed on a node. Other members may still serve it.
+ * - `stopped`: its running members have no leader or no majority, or only clients have it open.
  * - `unknown`: no member has sent a report.
+ * - `unopened`: only its stores exist. `Overview.groups` has no such group.
  */
-export type GroupHealth = 'ok' | 'at-risk' | 'stopped' | 'unknown'
+export type GroupHealth = 'ok' | 'at-risk' | 'full' | 'failed' | 'stopped' | 'unknown' | 'unopened'
 
 export interface GroupState {
   readonly id: GroupId
@@ -176,12 +182,37 @@ export interface GroupState {
   readonly mayLose: number
   /** All members, voters first. */
   readonly members: readonly MemberState[]
+  /** What each node that has the group open says of it, members first. */
+  readonly holders: readonly HolderState[]
+  /** Where the group keeps its state. Missing unless a node of release 0.14 or later has listed the group. */
+  readonly machine?: NonNullable<ListedGroupReport['machine']>
+  /** Set if the health is `unknown` because every member has failed to respond, or announces trouble without serving reports. */
+  readonly isUnchecked?: true
   /** One member's explanation of which members are missing and what happens next. Set only while no leader is known. */
   readonly missing: string | undefined
   /** The leader of each lineage if the group has forked; otherwise empty. */
   readonly rivals: readonly PeerId[]
   /** The lineages that stay apart until an operator chooses one, with a serving one first. Missing without a conflict. */
   readonly conflict?: readonly SideState[] | undefined
+}
+
+/** A node that has a group open. */
+export interface HolderState {
+  readonly peerId: PeerId
+  /** The node's display name. */
+  readonly node: string
+  readonly role: 'member' | 'client'
+  readonly kind: string
+  readonly state: Exclude<ListedGroupReport['state'], 'unopened'>
+  /** The node's own explanation of any state but `serving`. */
+  readonly reason: string | undefined
+}
+
+/** A store that its node has not opened. */
+export interface StoreState extends Pick<ListedGroupReport, 'id' | 'name' | 'kind' | 'directory'> {
+  readonly peerId: PeerId
+  /** The node's display name. */
+  readonly node: string
 }
 
 /** One side of a conflict, from the reports of all members. */
@@ -225,6 +256,11 @@ export interface MemberState {
   readonly zone: string | undefined
   /** The `rulesVersion` of the member's machine. Undefined if the group's report does not say. */
   readonly rulesVersion?: number | undefined
+  /**
+   * Set if the member's node has responded, but does not have the group open. It says what the node has instead, if it
+   * has a group of the same name.
+   */
+  readonly notOpen?: { readonly namesake: string | undefined }
   /** Why the member votes or does not. Undefined if the group's report does not say. */
   readonly reason: string | undefined
 }

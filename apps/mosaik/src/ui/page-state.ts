@@ -2,6 +2,7 @@ import { listAlerts } from '../monitor/alerts.ts'
 import { unreportedCount } from '../monitor/collections.ts'
 import { type CallEdge, type FunctionState, functionTitle, isFailing, isInTrouble } from '../monitor/index.ts'
 import type { Overview, StreamEdge } from '../monitor/index.ts'
+import { unopenedGroups } from '../monitor/stores.ts'
 import type { Trends } from './trends.ts'
 import type { PageFunction, PageState } from './types.ts'
 
@@ -40,7 +41,7 @@ export function pageStateOf(overview: Overview, { network, canWrite, now, trends
     canWrite,
     notices: listAlerts(overview, now),
     nodes: overview.nodes.filter(({ isVisitor }) => !isVisitor).map(({ report: _, ...node }) => node),
-    groups,
+    groups: [...groups, ...unopenedGroups(overview)],
     streams,
     functions,
     collections,

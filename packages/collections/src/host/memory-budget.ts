@@ -161,6 +161,13 @@ export class MemoryBudget {
     return log.client?.isFull ?? (this.#isFull || log.group?.leadership.fullVoter !== undefined)
   }
 
+  /** Returns the cause and the remedy, while `isFull`. */
+  whyFull({ group, client }: CollectionLog): string {
+    if (client !== undefined) return 'its replica refuses writes that add data'
+    const ofVoter = `the voter ${group?.leadership.fullVoter} has reached its memoryLimit; remove data, or see that node's log`
+    return group?.leadership.fullDisk()?.cause ?? (this.#isFull ? this.#describe() : ofVoter)
+  }
+
   /** Names the limit that the node would exceed with the present `state` of a client's database and `arriving` bytes, if any. */
   exceededBy(
     state: { readonly memory: { readonly bytes: number; readonly heapBytes: number } },
@@ -191,12 +198,9 @@ export class MemoryBudget {
     const codec = holder.root.machine.codecs?.command as Codec<CollectionCommand>
     // A client's replica decides, unless the credit has paid.
     if (this.jobCredit.pays(command.args, () => codec.encode(command).length) || client !== undefined) return
-    const cause =
-      disk?.cause ??
-      (this.#isFull ? this.#describe() : `the voter ${voter} has reached its memoryLimit; remove data, or see that node's log`)
     throw new MosaikError(
       'ERR_FULL',
-      `the ${holder.slots === undefined ? 'collection' : 'database'} ${holder.root.publicName}${CANNOT_GROW}${cause}`,
+      `the ${holder.slots === undefined ? 'collection' : 'database'} ${holder.root.publicName}${CANNOT_GROW}${this.whyFull(holder.log)}`,
     )
   }
 

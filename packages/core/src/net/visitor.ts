@@ -9,3 +9,6 @@ export const VISITOR_TAG = 'mosaik-visitor'
  * histories do not report them as missing.
  */
 export const TRANSIENT_TAG = 'mosaik-transient'
+
+/** Tag of a node that serves no inspection reports, while one of its groups is not ready or refuses new data. */
+export const UNREADY_TAG = 'mosaik-unready'

@@ -2,11 +2,12 @@ import type { CollectionDescription } from '@mosaik/collections/internal'
 import { type ConnectionInfo, type GroupId, isPeerId, MosaikError, type PeerId } from '@mosaik/core'
 import { deadline, policyDigest, reportedText, scalarOptions } from '@mosaik/core/internal'
 import type { StoreSpace } from '@mosaik/raft'
-import type { GroupDescription } from '@mosaik/raft/internal'
+import type { GroupDescription, OpenGroup } from '@mosaik/raft/internal'
 import type { Streams } from '@mosaik/streams'
 import { functionReports } from '../logic/calls.ts'
 import type { EventHistory } from '../logic/event-history.ts'
-import { MAX_ITEMS, MAX_REPORT_DETAILS, MAX_REPORT_STORES, MAX_REPORT_TEXT } from '../logic/limits.ts'
+import { reportedGroups, reportedReason, reportedStores, roomOf } from '../logic/group-list.ts'
+import { MAX_ITEMS, MAX_REPORT_DETAILS } from '../logic/limits.ts'
 import { withoutFunctionName, withoutGroupNames } from '../logic/withheld-names.ts'
 import type {
   ClientReport, CollectionReport, DatabaseReport, DiskReport, FunctionReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic,
@@ -38,9 +39,12 @@ export class NodeReporter {
   async report(): Promise<NodeReport> {
     const { discovery, streams, groups, collections } = this.#node
     const { clock } = discovery.endpoint
-    const [links, disks, unopenedStores] = await Promise.all([this.#links(), this.#disks(groups.describe()), this.#unopenedStores()])
+    const [links, disks] = await Promise.all([this.#links(), this.#disks(groups.describe()), this.#findStores()])
+    const list = groups.list?.() ?? []
+    const unopenedStores = reportedStores(list, this.#areNamesShown)
+    const open = list.filter((group) => group.role !== 'stored')
     const functions = this.#functions()
-    const { databases, clientOf } = this.#databases()
+    const { databases, clientOf } = this.#databases(open)
     const memory = collections.describeMemory?.()
     const undialable = discovery.undialable?.slice(0, MAX_ITEMS.links) ?? []
     const warnings = discovery.endpoint.warnings?.() ?? []
@@ -51,14 +55,15 @@ export class NodeReporter {
       ...(undialable.length > 0 && { undialable }),
       streams: streams.describe().map((stream) => this.#stream(stream)),
       ...(functions.length > 0 && { functions }),
+      groupList: reportedGroups(list, this.#areNamesShown),
       groups: groups.describe().map((group) => this.#group(group)),
       collections: collections.describe().map((collection) => this.#collection(collection)),
       ...(databases.length > 0 && { databases }),
       ...(clientOf.length > 0 && { clientOf }),
       ...(memory !== undefined && { memory }),
       ...(discovery.urgentTicket !== undefined && { ticket: discovery.urgentTicket }),
-      warnings: this.#areNamesShown ? warnings : withoutGroupNames(warnings.map(withoutFunctionName), groups.describe()),
-      disks,
+      warnings: this.#areNamesShown ? warnings : withoutGroupNames(warnings.map(withoutFunctionName), open),
+      disks: disks.map((disk) => ({ ...disk, room: roomOf(disk, open) })),
       ...(unopenedStores !== undefined && { unopenedStores }),
       history: this.#history
         .events(clock.monotonic())
@@ -144,7 +149,7 @@ export class NodeReporter {
   }
 
   /** Clients have a list of their own, because release 0.6 takes each item of `databases` for a replica. */
-  #databases(): { readonly databases: DatabaseReport[]; readonly clientOf: ClientReport[] } {
+  #databases(open: readonly OpenGroup[]): { readonly databases: DatabaseReport[]; readonly clientOf: ClientReport[] } {
     const all = this.#node.collections.describeDatabases?.() ?? []
     const limit = Math.floor(MAX_ITEMS.collections / all.length)
     const databases: DatabaseReport[] = []
@@ -154,7 +159,8 @@ export class NodeReporter {
       const collections = largest(limit).map((collection) => this.#collection(collection))
       if (client === undefined) databases.push({ ...database, collections, ...(collections.length === limit && { isCutShort: true }) })
       else {
-        const missing = client.missing && (this.#named(reportedText(client.missing)) ?? 'it is not ready, and its own log says why')
+        const listed = open.find(({ id, state }) => id === database.group && state !== 'full')
+        const missing = listed && reportedReason(listed, this.#areNamesShown)
         const policy = policyDigest([description.options.requireTicket ?? []].flat(), database.group)
         clientOf.push({ name: database.name, group: database.group, replica: client.replica, missing, policy, collections })
       }
@@ -209,16 +215,10 @@ export class NodeReporter {
     return [...disks.values()]
   }
 
-  async #unopenedStores(): Promise<NodeReport['unopenedStores']> {
+  /** A report without the unopened stores is better than none. */
+  async #findStores(): Promise<void> {
     const { discovery, groups } = this.#node
-    const all = await deadline(discovery.endpoint.clock, DISK_MS, async () => groups.unopenedStores?.(), late).catch(() => undefined)
-    if (all === undefined || all.length === 0) return undefined
-    const short = (text: string): string => text.slice(0, MAX_REPORT_TEXT).toWellFormed()
-    const shown = all.slice(0, this.#areNamesShown ? MAX_REPORT_STORES : 0)
-    return {
-      count: all.length,
-      stores: shown.map(({ directory, title }) => ({ directory: short(directory), title: title && short(title) })),
-    }
+    await deadline(discovery.endpoint.clock, DISK_MS, async () => groups.findStores?.(), late).catch(() => undefined)
   }
 
   #named(name: string | undefined): string | undefined {

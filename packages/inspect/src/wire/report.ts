@@ -1,6 +1,7 @@
 import type { DisplacedText } from '@mosaik/collections/internal'
 import { canonical, decodeCanonical, isAddress, isPeerId, isUniqueId, MosaikError } from '@mosaik/core'
 import { MAX_HISTORY } from '../logic/event-history.ts'
+import { LISTED_STATES } from '../logic/group-list.ts'
 import {
   MAX_ITEMS,
   MAX_REPORT_CLIENTS,
@@ -15,7 +16,7 @@ import {
 } from '../logic/limits.ts'
 import type {
   CallCounts, CallPeerReport, CallTraffic, ChannelReport, ClientReport, CollectionReport, ConflictSideReport, DatabaseReport, DiskReport, FunctionReport, GroupReport,
-  HistoryEvent, LinkReport, MemberReport, NodeFacts, NodeReport, StreamReport, Traffic, WarningReport,
+  HistoryEvent, LinkReport, ListedGroupReport, MemberReport, NodeFacts, NodeReport, StreamReport, Traffic, WarningReport,
 } from '../report.ts' // prettier-ignore
 import { ReportFields, withoutUndefined } from './fields.ts'
 import { MAX_REPORT_BYTES } from './protocol.ts'
@@ -69,6 +70,7 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
     ...(undialable.length > 0 && { undialable }),
     streams: report.list('streams', MAX_ITEMS.streams, readStream),
     ...(functions.length > 0 && { functions }),
+    ...(report.has('groupList') && { groupList: report.list('groupList', MAX_ITEMS.groupList, readListed) }),
     groups: report.list('groups', MAX_ITEMS.groups, readGroup),
     collections: report.list('collections', MAX_ITEMS.collections, readCollection),
     ...(databases.length > 0 && { databases }),
@@ -389,7 +391,24 @@ function readEvent(event: ReportFields): HistoryEvent | undefined {
 
 function readDisk(disk: ReportFields): DiskReport | undefined {
   const groups = disk.list('groups', MAX_ITEMS.groups, (_, id) => (isUniqueId(id) ? id : undefined))
-  return { path: disk.text('path', MAX_REPORT_TEXT), groups, free: disk.amount('free'), size: disk.amount('size') }
+  const room = disk.oneOf('room', ['enough', 'short', 'full'])
+  return { path: disk.text('path', MAX_REPORT_TEXT), groups, free: disk.amount('free'), size: disk.amount('size'), ...(room && { room }) }
+}
+
+function readListed(group: ReportFields): ListedGroupReport | undefined {
+  const role = group.oneOf('role', ['member', 'client', 'stored'])
+  const state = group.oneOf('state', LISTED_STATES)
+  if (role === undefined || state === undefined) return undefined
+  return {
+    id: group.id('id'),
+    name: group.text('name', MAX_REPORT_NAME),
+    kind: group.text('kind', MAX_REPORT_NAME) ?? 'group',
+    role,
+    state,
+    reason: group.text('reason', MAX_REPORT_MESSAGE),
+    machine: group.oneOf('machine', ['none', 'memory', 'disk']),
+    ...(group.has('directory') && { directory: group.text('directory', MAX_REPORT_TEXT) }),
+  }
 }
 
 function readStores(unopened: ReportFields): NonNullable<NodeReport['unopenedStores']> {

@@ -54,8 +54,6 @@ export interface FeedSink {
   readonly sharedOptions: string
   /** Whether a merge of two lineages combines their states. Otherwise it resubmits or discards the commands of one. */
   readonly mergesStates: boolean
-  /** Whether the sink's owner reports the client's readiness. Otherwise the groups service does. */
-  readonly reportsReadiness: boolean
   /** Whether questions run the program's code, so that the client must always tell a blocked replica from a vanished one. */
   readonly runsQueries: boolean
   /** Whether the client receives so much that the leader should not be its replica. */

@@ -31,7 +31,7 @@ interface Opening extends OpenOptions {
   readonly isWrite: (payload: Uint8Array) => boolean
 }
 
-interface FoundStore {
+export interface FoundStore {
   readonly directory: string
   readonly manifest: StoreManifest | undefined
 }
@@ -51,12 +51,13 @@ export class StoreInventory {
   readonly #otherKeys = new WeakMap<LogStore, readonly string[]>()
   readonly #isEmpty = new Map<string, Promise<boolean>>()
   #layout: Layout | undefined
+  #scanned: readonly FoundStore[] = []
 
   constructor(inUse: () => Iterable<LogStore>) {
     this.#inUse = inUse
   }
 
-  /** Makes `unopened` look beside this store. Returns undefined if the store's path does not depend on `id`. */
+  /** Makes `scan` look beside this store. Returns undefined if the store's path does not depend on `id`. */
   locate({ location }: LogStore, id: GroupId): Layout | undefined {
     const at = location?.directory.lastIndexOf(id.slice(0, MIN_ID_DIGITS)) ?? -1
     if (location === undefined || at < 0) return undefined
@@ -76,7 +77,7 @@ export class StoreInventory {
     const manifest = describe()
     this.#opened.add(keyOf(directory))
     const own = await readStore(disk, directory)
-    const others = own === undefined ? await this.unopened(layout) : []
+    const others = own === undefined ? await this.#unopened(layout) : []
     refuseChangedSettings(manifest, others, options)
     const opened = await store.open(options)
     // A start with the wrong key leaves an empty store behind, so each later start must look again.
@@ -99,7 +100,7 @@ export class StoreInventory {
 
   /** Closes `store` if it rejects, as a failed `open` must. */
   async #findOtherKeys(store: LogStore, manifest: StoreManifest, layout: Layout, { isWrite }: Opening): Promise<void> {
-    const others = await this.unopened(layout).catch((error: unknown) => store.close().then(() => Promise.reject(error as Error)))
+    const others = await this.#unopened(layout).catch((error: unknown) => store.close().then(() => Promise.reject(error as Error)))
     const directories: string[] = []
     for (const { directory, manifest: stored } of others) {
       const key = keyOf(directory)
@@ -110,12 +111,24 @@ export class StoreInventory {
     this.#otherKeys.set(store, directories)
   }
 
-  /** Returns the stores that no group of this node has open. Rejects with `ERR_STORAGE`. */
-  async unopened(layout: Layout | undefined = this.#layout): Promise<FoundStore[]> {
+  /** Reads the data directory for `lastUnopened`. Rejects with `ERR_STORAGE`. */
+  async scan(): Promise<void> {
+    this.#scanned = await this.#unopened()
+  }
+
+  /** Returns the stores that the last `scan` has found, without those in `held`. */
+  lastUnopened(held: readonly LogStore[]): readonly FoundStore[] {
+    if (this.#scanned.length === 0) return []
+    const keys = keysOf(held)
+    return this.#scanned.filter(({ directory }) => !keys.has(keyOf(directory)))
+  }
+
+  /** Returns the stores that no running group of this node has open. Rejects with `ERR_STORAGE`. */
+  async #unopened(layout: Layout | undefined = this.#layout): Promise<FoundStore[]> {
     if (layout === undefined) return []
     const { disk, parent, matches, rest } = layout
     const names = (await ifReadable(parent, () => disk.list(parent || '/'))) ?? []
-    const open = new Set(Array.from(this.#inUse(), ({ location }) => keyOf(location?.directory ?? '')))
+    const open = keysOf(this.#inUse())
     const stores: FoundStore[] = []
     for (const name of names) {
       const directory = `${parent}/${name}${rest}`
@@ -158,6 +171,10 @@ function refuseChangedSettings(next: StoreManifest, others: readonly FoundStore[
         `${next.title} would start ${hasBackup ? 'from the backup' : 'empty'}, because its data was stored with other validators or settings. To keep the data, ${changes.join(', and ')}. To start without it, remove ${directory}`,
       )
   }
+}
+
+function keysOf(stores: Iterable<LogStore>): ReadonlySet<string> {
+  return new Set(Array.from(stores, ({ location }) => keyOf(location?.directory ?? '')))
 }
 
 /** Returns one spelling for the paths of a directory that differ in their separators. */

@@ -18,7 +18,7 @@ export async function openRunningSql(
   if (secret === undefined) throw invalidOption(`the database needs its key; ${GIVE_KEY}. ${READ_BACKUP}`)
   const { openSql } = await import('@mosaik/sqlite') // the other commands also run where `node:sqlite` does not
   const groups = (await refreshMembers(client, signal)).groups.filter(({ kind }) => kind === 'group')
-  for (const { id, name = 'sql', health, conflict } of groups) {
+  for (const { id, name = 'sql', health, leader, conflict } of groups) {
     const requireTicket = client.setup?.module.options?.(name)?.requireTicket ?? []
     const database = openSql(client.network, { key: groupKey(secret), name, requireTicket, copy: false, intMode: 'bigint' })
     if (database.group.id === id && conflict !== undefined)
@@ -27,7 +27,8 @@ export async function openRunningSql(
         sanitize(conflict.map(describeSide).join('; ')),
         CONFLICT_STEPS,
       )
-    if (database.group.id === id && health !== 'stopped') return database
+    const isServed = health === 'failed' ? leader !== undefined : health !== 'stopped'
+    if (database.group.id === id && isServed) return database
     await database.group.close()
     if (database.group.id === id)
       throw new MosaikError('ERR_OFFLINE', `the database has no majority of its voters; run "mosaik group ${id.slice(0, 10)}" for details`)

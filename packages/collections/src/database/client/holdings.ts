@@ -98,7 +98,6 @@ class HeldSlot implements LocalPart {
 export class ClientHoldings implements FeedSink {
   readonly sharedOptions = 'name, secret'
   readonly mergesStates = true
-  readonly reportsReadiness = true
   readonly runsQueries = false
   readonly noop: unknown = { method: '~renew', args: [[]] }
   readonly #state: DatabaseState

@@ -26,8 +26,8 @@ export interface VolumeUser {
   readonly hasPages: boolean
   /** Bytes within its files that it can use again. */
   readonly reusable: number
-  /** Whether its latest snapshot did not fit. */
-  readonly lacksRoom: boolean
+  /** Whether its latest snapshot did not fit. The volume clears this when it has been freed. */
+  lacksRoom: boolean
   onUseChanged(): void
 }
 
@@ -50,6 +50,8 @@ export class StoreVolume {
   #isMeasuring = false
   /** Bytes by which the logs have grown since the last measurement began. */
   #grown = 0
+  /** The step that the last measurement gave. */
+  #measured: DiskUse = 0
   #warned: DiskUse = 0
   #shortAt = -Infinity
 
@@ -110,6 +112,10 @@ export class StoreVolume {
     const ofLogs = this.#useWith(Math.min(reusable, (this.reserve ?? 0) / 2))
     const ofStates = this.users.values().every(({ hasPages }) => hasPages) ? this.#useWith(reusable) : ofLogs
     const measured = ofLogs === DISK.full && ofStates < DISK.full ? DISK.short : ofLogs
+    // A snapshot is tried again only after a long pause, and until then its failure would refuse writes on a volume that has room.
+    if (this.#space !== undefined && this.#measured >= DISK.full && measured < DISK.full)
+      for (const user of this.users) user.lacksRoom = false
+    this.#measured = measured
     const use = this.users.values().some(({ lacksRoom }) => lacksRoom) ? DISK.exhausted : measured
     const now = this.#clock.monotonic()
     if (use > 0 || this.use > 0) this.#shortAt = now
@@ -119,7 +125,8 @@ export class StoreVolume {
       this.#warned = use
       this.#logger.warn('SQLite and collections %s with ERR_FULL%s: %s', CONSEQUENCES[use], isOwn ? '' : UNLESS, this.describe())
     }
-    const isFullOfStores = isOwn && use >= DISK.full
+    // Both facts must come from one measurement: once another program's files are gone, the stores are most of what is left.
+    const isFullOfStores = isOwn && measured >= DISK.full
     const hasSparePages = ofStates === 0 && ofLogs === DISK.short
     // Half of what the checkpoints need is in the write-ahead logs already.
     const roomStep = this.#space && roomStepOf(this.#space.free - this.#needed / 2)

@@ -1,0 +1,43 @@
+/** Reads the nodes' own lists of their groups. */
+import type { GroupId } from '@mosaik/core'
+import type { ListedGroupReport, NodeReport } from '@mosaik/inspect'
+import { byName, type NameOf, type ObservedNode, readable } from './observed-node.ts'
+import type { HolderState } from './types.ts'
+
+/** A node that has a group open, with what it says of that group. */
+export interface Holding {
+  readonly holder: HolderState
+  readonly listed: ListedGroupReport
+}
+
+/** Returns a node's list of groups. For release 0.13, it builds one from the other lists, which omit failed groups and most clients. */
+export function groupListOf(report: NodeReport | undefined): readonly ListedGroupReport[] {
+  if (report === undefined) return []
+  const { groupList, groups, clientOf = [], memory } = report
+  if (groupList !== undefined) return groupList
+  const members = groups.map(({ id, name, kind, leader, missing }): ListedGroupReport => {
+    const member = { id, name, kind, role: 'member', machine: undefined } as const
+    if (leader === undefined || missing !== undefined) return { ...member, state: 'waiting', reason: missing }
+    const isFull = memory !== undefined && memory.used >= memory.limit && kind !== 'group' && kind !== 'locks'
+    if (isFull) return { ...member, state: 'full', reason: 'its collections have reached their memory limit; remove data, or raise it' }
+    return { ...member, state: 'serving', reason: undefined }
+  })
+  const clients = clientOf.map(({ group: id, name, missing: reason }): ListedGroupReport => {
+    return { id, name, kind: 'database', role: 'client', state: reason === undefined ? 'serving' : 'waiting', reason, machine: undefined }
+  })
+  return [...members, ...clients]
+}
+
+/** Returns, for each group, the nodes that have it open. Members come first. */
+export function holdingsOf(observed: readonly ObservedNode[], nameOf: NameOf): ReadonlyMap<GroupId, readonly Holding[]> {
+  const all = observed.flatMap(({ peerId, report }) =>
+    groupListOf(report).flatMap((listed) => {
+      const { id, role, kind, state, reason } = listed
+      if (id === undefined || role === 'stored' || state === 'unopened') return []
+      return { id, listed, holder: { peerId, node: nameOf(peerId), role, kind, state, reason: reason && readable(reason, nameOf) } }
+    }),
+  )
+  const rankOf = ({ holder }: Holding): number => Number(holder.role === 'client')
+  all.sort((a, b) => rankOf(a) - rankOf(b) || byName({ name: a.holder.node }, { name: b.holder.node }))
+  return Map.groupBy(all, ({ id }) => id)
+}
