@@ -203,7 +203,9 @@ it.each(['BEGIN', 'COMMIT'])('an iterator that is open at %s reads all its rows,
     const rows = db.prepare('SELECT v, (SELECT count(*) FROM copies) AS copies FROM t UNION ALL SELECT count(*), 0 FROM t').iterate()
     const first = rows.next().value
     db.exec(step)
-    return [first, ...rows].map(({ v }) => v)
+    const all = [first, ...rows]
+    db.exec('COMMIT')
+    return all.map(({ v }) => v)
   })
   expect(reply).toEqual([1, 2, 3, 3])
 })

@@ -28,6 +28,9 @@ describe('the last id', () => {
     `INSERT INTO t (rowid) VALUES (${LAST} - 1), (NULL), (NULL)`,
     `UPDATE t SET rowid = ${LAST}`,
     `INSERT OR IGNORE INTO counted VALUES (${LAST}, 1), (NULL, 2)`,
+    `INSERT INTO counted VALUES (${LAST}, 2), (NULL, 3)`,
+    `UPDATE counted SET oid = ${LAST}`,
+    `CREATE TABLE keyed (id INTEGER PRIMARY KEY); INSERT INTO keyed VALUES (1); UPDATE keyed SET id = ${LAST}`,
     `UPDATE sqlite_sequence SET seq = 1e30; INSERT INTO counted (v) VALUES (2)`,
     `CREATE TEMP TABLE x (v); INSERT INTO x (rowid) VALUES (${LAST})`,
     `INSERT INTO boxes VALUES (${LAST}, 1, 2)`,
@@ -44,7 +47,9 @@ describe('the last id', () => {
     const machine = opened(SCHEMA)
     expect(machine.apply(`INSERT INTO t (rowid) VALUES (${LAST})`, OLD)).toBeUndefined()
     expect(machine.run('INSERT INTO t VALUES (2)').message).toContain('last id')
-    expect(machine.run('INSERT INTO t (rowid) VALUES (7); UPDATE t SET v = 0')).toBeUndefined()
+    expect(machine.apply('INSERT INTO t (rowid) VALUES (7)', { level: 5 })).toBeUndefined()
+    expect(machine.run('INSERT INTO t (rowid) VALUES (8)').message).toContain('last id')
+    expect(machine.run(`UPDATE t SET v = 0; UPDATE t SET rowid = 9 WHERE rowid = ${LAST}; INSERT INTO t VALUES (2)`)).toBeUndefined()
   })
 })
 
@@ -187,7 +192,7 @@ describe('time and random values', () => {
 })
 
 it.each([
-  'BEGIN',
+  'BEGIN; COMMIT',
   'PRAGMA foreign_keys = OFF',
   'PRAGMA defer_foreign_keys = 1',
   'CREATE TEMP TABLE x (v)',

@@ -20,7 +20,7 @@ function iterateHidesErrors(): boolean {
   return isHiding === true
 }
 
-/** Runs a statement for a caller that reads all its rows. */
+/** Runs a statement. On a runtime that hides errors, it reads all rows at once. */
 export function everyRow(statement: StatementSync, values: never[]): IteratorObject<unknown> {
   if (!iterateHidesErrors()) return statement.iterate(...values)
   reading = {}

@@ -49,7 +49,10 @@ export function userDatabase(runner: () => StatementRunner): SqliteDatabase {
         all: method((one, values) => collectRows(everyRow(configured(one), values), tallyFor(runner().traits))),
         iterate(...given: unknown[]) {
           const values = bound(given)
-          const rows = runner().iterate(sql, values, (one) => configured(one).iterate(...values))
+          const { reportsRowErrors } = runner().traits
+          const rows = runner().iterate(sql, values, (one) =>
+            reportsRowErrors ? everyRow(configured(one), values) : configured(one).iterate(...values),
+          )
           return Iterator.from({
             next() {
               runner()

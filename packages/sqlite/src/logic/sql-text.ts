@@ -50,9 +50,12 @@ export function replaceLastWord(sql: string, clause: RegExp, word: string, scann
   )
 }
 
+/** Takes the place of ROLLBACK in a clause. Schemas store it. SQLite would drop a comment that ends a statement, so this one comes first. */
+export const MARKED_ABORT = '/*ROLLBACK as*/ABORT'
+
 /** A conflict that rolls back would undo every command since the last checkpoint, so it aborts its statement instead. */
-export const withoutRollbacks = (sql: string, traits?: Traits): string =>
-  replaceLastWord(sql, ROLLBACK_CLAUSE, 'ABORT', withoutParameters(sql, traits))
+export const withoutRollbacks = (sql: string, traits: Traits = QUERY): string =>
+  replaceLastWord(sql, ROLLBACK_CLAUSE, traits.keepsRollbacks ? MARKED_ABORT : 'ABORT', withoutParameters(sql, traits))
 
 /**
  * Replaces `CURRENT_TIMESTAMP` and its siblings by subqueries with the same values, which SQLite evaluates once. `CASE` can only
