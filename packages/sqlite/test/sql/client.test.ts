@@ -41,20 +41,14 @@ it('gives exact values in the forms of libSQL', { tags: ['slow'] }, () =>
   }),
 )
 
-it('stores a text with a NUL whole, and reads it whole unless it warns once that Node cannot', () =>
-  withPods(async ({ start, logged }) => {
-    using plain = new DatabaseSync(':memory:')
-    const isCut = plain.prepare('SELECT ? AS text').get('a\0b').text === 'a'
+it('stores a text with a NUL whole, and reads it whole', () =>
+  withPods(async ({ start }) => {
     const [, { sql }] = await start(1)
     await sql.execute('CREATE TABLE t (v TEXT)')
-    await sql.execute('INSERT INTO t VALUES (?)', ['plain'])
-    const warnings = () => logged.filter((line) => line.includes('NUL character'))
-    expect(warnings()).toEqual([])
-    await sql.execute('UPDATE t SET v = :v', { v: 'a\0b' })
+    await sql.execute('INSERT INTO t VALUES (:v)', { v: 'a\0b' })
     expect(await column(sql, 'SELECT hex(v) FROM t')).toEqual(['610062'])
-    expect(await column(sql, 'SELECT v FROM t')).toEqual([isCut ? 'a' : 'a\0b'])
-    expect((await sql.execute('SELECT ?', ['a\0b'])).rows[0][0]).toBe(isCut ? 'a' : 'a\0b')
-    expect(warnings()).toEqual(isCut ? [expect.stringContaining('Node 24.16 or newer')] : [])
+    expect(await column(sql, 'SELECT v FROM t')).toEqual(['a\0b'])
+    expect((await sql.execute('SELECT ?', ['a\0b'])).rows[0][0]).toBe('a\0b')
   }))
 
 it('refuses mistakes, and changes nothing', () =>

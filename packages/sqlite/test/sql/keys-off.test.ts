@@ -147,3 +147,17 @@ it.each([
     expect(await column(sql, 'PRAGMA foreign_keys')).toEqual([expected])
   }
 })
+
+it('a transaction with foreign keys off finds a violation through a view', async () => {
+  await using sql = openTestSql()
+  await sql.executeMultiple(`CREATE TABLE parent (id INTEGER PRIMARY KEY); CREATE TABLE child (id REFERENCES parent ON DELETE CASCADE);
+    CREATE VIEW orphans AS SELECT * FROM pragma_foreign_key_check; INSERT INTO parent VALUES (1); INSERT INTO child VALUES (1)`)
+  await sql.execute('PRAGMA foreign_keys = OFF')
+  using tx = await sql.transaction()
+  await tx.execute('INSERT INTO child VALUES (2)')
+  expect(await column(tx, 'SELECT count(*) FROM orphans')).toEqual([1])
+  await tx.execute('DELETE FROM parent')
+  expect(await column(tx, 'SELECT count(*) FROM orphans')).toEqual([2])
+  await tx.commit()
+  expect(await column(sql, 'SELECT count(*) FROM orphans')).toEqual([2])
+})

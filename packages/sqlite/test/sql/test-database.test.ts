@@ -63,3 +63,11 @@ it('lets the event loop run while a program polls it', async () => {
   for (let i = 0; i < 2_000; i++) await sql.execute('SELECT 1')
   expect(hasTurned).toBe(true)
 })
+
+it('survives an insert across the end of AUTOINCREMENT', async () => {
+  await using sql = openTestSql()
+  await sql.executeMultiple('CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT); INSERT INTO t VALUES (1)')
+  await expect(sql.execute('INSERT INTO t VALUES (9223372036854775807), (NULL)')).rejects.toThrow('last id')
+  await sql.execute('INSERT INTO t VALUES (NULL)')
+  expect(await column(sql, 'SELECT id FROM t')).toEqual([1, 2])
+})

@@ -1,4 +1,4 @@
-import { type Endpoint, MosaikError } from '@mosaik/core'
+import { type Endpoint, MosaikError, type WaitOptions } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
 import { cutsTextAtNul } from '../../driver/runtime.ts'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
@@ -12,18 +12,19 @@ import { POLL_MS, type SqlAnswers, type SqlCommand, type SqlQuery, type SqlReply
 
 const SQL_MODES = ['write', 'read', 'deferred'] as const
 
+type AskOptions = { readonly consistency: 'weak' } | WaitOptions
+
 /** What a client needs of its group. */
 export interface SqlGroup {
   execute(command: SqlCommand): Promise<{ readonly reply: SqlReply }>
-  query(query: SqlQuery, options?: { consistency: 'weak' }): Promise<{ readonly result: unknown; readonly index: number }>
+  query(query: SqlQuery, options?: AskOptions): Promise<{ readonly result: unknown; readonly index: number }>
   close(): Promise<void>
 }
 
 type SqlNode = Pick<Endpoint, 'clock' | 'prng' | 'logger'> & { readonly id: string }
 
 const CUT_TEXT =
-  'an SQL argument has a NUL character. The whole text is stored, but this runtime reads it only up to that character; ' +
-  'run the replicas on Node 24.16 or newer'
+  'an argument has a NUL character, and this runtime reads a text only up to that character; give the value as bytes, or use Node'
 
 const hasNul = ([, args]: GivenStatement): boolean => Object.values(args).some((value) => typeof value === 'string' && value.includes('\0'))
 
@@ -51,8 +52,7 @@ export class SqlCalls {
   /** The writers whose `leave` was lost. */
   readonly #staying: Writer[] = []
   #writers = 0
-  /** Whether a warning is still due at the first text with a NUL. */
-  #warnsOfNul = cutsTextAtNul()
+  readonly #refusesNul = cutsTextAtNul()
 
   constructor(group: SqlGroup, endpoint: SqlNode, intMode: IntMode, isMember: boolean) {
     this.group = group
@@ -76,10 +76,7 @@ export class SqlCalls {
   }
 
   stamped(given: readonly GivenStatement[]): Statement[] {
-    if (this.#warnsOfNul && given.some(hasNul)) {
-      this.#warnsOfNul = false
-      this.endpoint.logger.warn(CUT_TEXT)
-    }
+    if (this.#refusesNul && given.some(hasNul)) throw new RangeError(CUT_TEXT)
     const now = Math.floor(this.endpoint.clock.now())
     return given.map(([sql, args]): Statement => [sql, args, now, this.#random(6)])
   }
@@ -128,7 +125,7 @@ export class SqlCalls {
     return Promise.all(this.#told)
   }
 
-  async ask<Query extends SqlQuery>(query: Query, options?: { consistency: 'weak' }): Promise<SqlAnswers[Query[0]]> {
+  async ask<Query extends SqlQuery>(query: Query, options?: AskOptions): Promise<SqlAnswers[Query[0]]> {
     const round = query[0] === 'read' || query[0] === 'try' ? this.basis.onCall() : undefined
     const { result, index } = await this.group.query(query, options).catch(throwAsSql)
     const answer = (await result) as SqlAnswers[Query[0]]

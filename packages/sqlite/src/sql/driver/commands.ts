@@ -30,7 +30,7 @@ export function applyCommand(state: SqlState, command: SqlCommand, context: Appl
     case 'leave':
     case 'evict':
       if (writers.isLockedBy(writer)) connection.endTrial()
-      if (command[0] === 'evict') writers.evict(writer, command[2])
+      if (command[0] === 'evict') writers.evict(writer, command[2], context.index)
       else writers.leave(writer)
       return 'done'
     case 'commit':

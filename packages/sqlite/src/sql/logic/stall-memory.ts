@@ -9,9 +9,13 @@ export class StallMemory {
   #delayed = new Map<string, number>()
   /** Each client's last writer that was waiting at the end of the latest second stall. */
   #stalled = new Map<string, number>()
+  /** Log index of the latest eviction. */
+  #evictedAt = -1
 
-  /** `waiters` are the writers behind the evicted head. */
-  onEviction(head: Writer, waiters: readonly Writer[]): void {
+  /** `waiters` are the writers behind the evicted head. An eviction that the member applies again counts once. */
+  onEviction(head: Writer, waiters: readonly Writer[], index: number): void {
+    if (index <= this.#evictedAt) return
+    this.#evictedAt = index
     const last = new Map<string, number>()
     for (const [client, number] of [head, ...waiters]) last.set(client, Math.max(number, last.get(client) ?? 0))
     if (this.wasDelayed(head)) {

@@ -25,11 +25,12 @@ const storedPlace = ({ writer, beats, worked, isTransaction }: Place): StoredPla
  * nothing else changes the database. So its statements give the same results at any member, and again at its commit.
  */
 export class Writers {
-  readonly stalls: StallMemory = new StallMemory()
+  readonly stalls: StallMemory
   readonly #places = new Map<string, Place>()
   #migrations: readonly PastMigration[]
 
-  constructor(stored = '[[],[]]') {
+  constructor(stored = '[[],[]]', stalls: StallMemory = new StallMemory()) {
+    this.stalls = stalls
     const [places, migrations] = JSON.parse(stored) as [StoredPlace[], PastMigration[]]
     for (const [writer, beats, worked, isTransaction] of places)
       this.#places.set(writerKey(writer), { writer, beats, worked, isTransaction })
@@ -75,12 +76,12 @@ export class Writers {
   }
 
   /** Removes all places of the writer's client, unless the writer has sent another beat or left. */
-  evict(writer: Writer, beats: number): void {
+  evict(writer: Writer, beats: number, index: number): void {
     if (this.#places.get(writerKey(writer))?.beats !== beats) return
     const [client] = writer
     if (this.isLocked && this.#head?.writer[0] === client) {
       const [head, ...waiters] = Array.from(this.#places.values(), (place) => place.writer)
-      this.stalls.onEviction(head as Writer, waiters)
+      this.stalls.onEviction(head as Writer, waiters, index)
     }
     for (const [key, place] of this.#places) if (place.writer[0] === client) this.#places.delete(key)
   }

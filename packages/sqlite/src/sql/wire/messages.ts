@@ -59,12 +59,16 @@ export type SqlQuery =
   | TrialQuery
   | readonly [type: 'read' | 'compile', statements: readonly Statement[]]
   | readonly [type: 'rehearse', statements: readonly Statement[]]
+  | readonly [type: 'probe', command: WriteCommand]
   | readonly [type: 'wait', writer: Writer]
   | readonly [type: 'stalled', writer: Writer]
   | readonly [type: 'places', peer: string]
 
-/** `isLimitOld` is true if the write has exceeded the limit of a command that is no longer recent. */
+/** `isLimitOld` is true if the failure depends on the limit of a command that is no longer recent. */
 export type Rehearsed = 'passed' | { readonly failure: NonNullable<Outcome['failure']>; readonly isLimitOld: boolean }
+
+/** `isShared` is true if the other members would fail too. */
+export type Finding = Exclude<Rehearsed, 'passed'> & { readonly isShared: boolean }
 
 export interface SqlAnswers {
   try: Outcome | 'lost' | 'resend'
@@ -73,6 +77,7 @@ export interface SqlAnswers {
   describe: Outcome | 'lost' | 'resend'
   compile: Outcome | 'resend'
   rehearse: Rehearsed | 'resend'
+  probe: Finding | 'passed' | 'resend'
   /** `ready` has the numbers of the client's writers that may now write. `stalled` is as below. */
   wait: { readonly ready: readonly number[]; readonly head: Progress; readonly stalled?: number } | 'lost'
   /** The number up to which the client's writers have met a second stall, or 0. */
@@ -107,11 +112,14 @@ const isWriter = tupleOf(isName, isCount)
 const isStatement = tupleOf(isSql, areParameters, Number.isSafeInteger, isName)
 const areStatements: Fits = (value) => Array.isArray(value) && value.every(isStatement)
 
+const isWrite = tupleOf((type) => type === 'write' || type === 'script', isWriter, areStatements)
+const isMigration = tupleOf((type) => type === 'migrate', isWriter, areStatements, orNull(isCount))
+
 const SHAPES = {
   command: new Map<unknown, Fits>([
     ...['write', 'script', 'commit'].map((type) => [type, tupleOf(isName, isWriter, areStatements)] as const),
     ...['begin', 'leave'].map((type) => [type, tupleOf(isName, isWriter)] as const),
-    ['migrate', tupleOf(isName, isWriter, areStatements, orNull(isCount))],
+    ['migrate', isMigration],
     ['beat', tupleOf(isName, isWriter, (value) => typeof value === 'boolean')],
     ['evict', tupleOf(isName, isWriter, isCount)],
   ]),
@@ -119,6 +127,7 @@ const SHAPES = {
     ...['try', 'describe'].map((type) => [type, tupleOf(isName, isWriter, areStatements, isName, orNull(areStatements))] as const),
     ...['read', 'compile', 'rehearse'].map((type) => [type, tupleOf(isName, areStatements)] as const),
     ...['wait', 'stalled'].map((type) => [type, tupleOf(isName, isWriter)] as const),
+    ['probe', tupleOf(isName, (command) => isWrite(command) || isMigration(command))],
     ['places', tupleOf(isName, isName)],
   ]),
 }
