@@ -6,7 +6,7 @@ import { manyRows, opened } from './support.ts'
 
 const { signal } = new AbortController()
 
-// SQLite 3.51 survives the loss of that lock, so only the run on Node 24.12 can fail.
+// SQLite 3.51 survives the loss of that lock, so this can fail only with an older one.
 it("the check of the member's own file keeps SQLite's lock on it", async () => {
   const machine = opened('CREATE TABLE t (v)')
   machine.run(manyRows(10_000))
