@@ -143,7 +143,12 @@ const FUNCTION_COLUMNS: readonly ListColumn<PageFunction>[] = [
     isExtra: true,
     cell: ({ handlers }) => (handlers.length === 0 ? <b class="bad">nobody</b> : endsOf(handlers)),
   },
-  { title: 'Callers', isText: true, isExtra: true, cell: ({ callers }) => endsOf(callers) },
+  {
+    title: 'Callers',
+    isText: true,
+    isExtra: true,
+    cell: ({ callers, mayHaveOtherCallers }) => (callers.length === 0 && mayHaveOtherCallers ? 'unknown' : endsOf(callers)),
+  },
   { title: 'Lately', isExtra: true, cell: ({ trend }) => <Spark values={trend} /> },
   { title: 'Calls/s', isNumber: true, cell: ({ rate }) => (rate === undefined ? '–' : formatCount(rate.calls)) },
   { title: 'p50', isNumber: true, isExtra: true, cell: ({ latency }) => (latency === undefined ? '–' : formatLatency(latency.p50)) },

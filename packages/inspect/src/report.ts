@@ -242,6 +242,8 @@ export interface GroupReport {
   readonly committed: number
   /** Log index up to which this node has applied entries. */
   readonly applied: number
+  /** Index of the last entry in this node's store. After a restart, it may be far above `committed`. Missing before release 0.14. */
+  readonly stored?: number | undefined
   /** The version of the rules that the group follows. Missing before release 0.8. */
   readonly rulesVersion?: number | undefined
   readonly members: readonly MemberReport[]

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact'
-import { describeRules, groupAdvice } from '../../src/monitor/advice.ts'
+import { describeEntries, describeRules, groupAdvice } from '../../src/monitor/advice.ts'
 import type { GroupState, MemberState } from '../../src/monitor/index.ts'
 import type { PageState } from '../../src/ui/types.ts'
 import { formatCount, formatDuration } from '../../src/terminal/units.ts'
@@ -12,7 +12,7 @@ import { FactList, Sheet } from './sheet.tsx'
 const MOST = 100
 
 export function GroupDetails({ group, page }: { readonly group: GroupState; readonly page: PageState }): VNode {
-  const { id, kind, health, term, committed, voters, mayLose, members, missing } = group
+  const { id, kind, health, term, voters, mayLose, members, missing } = group
   const { tone, text } = HEALTH[health]
   const advice = groupAdvice(group, page.now)
   const rules = describeRules(group)
@@ -36,7 +36,7 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
           'May lose': mayLose < 0 ? `nobody: ${-mayLose} must come back` : mayLose === 0 ? 'nobody' : `${mayLose} more`,
           Voters: `${voters.up} of ${voters.total} up, ${voters.needed} needed`,
           Term: formatCount(term),
-          Entries: `${formatCount(committed)} committed`,
+          Entries: describeEntries(group).replace(' entries', ''),
           Rules: rules,
           Contents: collection && (
             <DetailsLink kind="collection" id={id}>

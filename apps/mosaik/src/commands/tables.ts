@@ -151,7 +151,7 @@ export function functionRows({ functions }: Overview): readonly Row[] {
     return [
       sanitize(functionTitle(state)),
       { text: endsOf(handlers), ...(handlers.length === 0 && { colour: 'red' }) },
-      endsOf(callers),
+      callers.length === 0 && state.mayHaveOtherCallers ? 'unknown' : endsOf(callers),
       rate === undefined ? '-' : formatCount(rate.calls),
       formatLatency(latency?.p50),
       formatLatency(latency?.p99),

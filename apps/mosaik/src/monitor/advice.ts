@@ -1,5 +1,5 @@
 // The live page imports this file, so it must import nothing that needs Node.
-import { formatDuration, formatList, plural } from '../terminal/units.ts'
+import { formatCount, formatDuration, formatList, plural } from '../terminal/units.ts'
 import type { GroupState, HolderState, MemberState, SideState } from './types.ts'
 
 /** Lag in log entries above which a voter counts as slow rather than briefly behind. */
@@ -162,6 +162,12 @@ function namesOf(members: readonly { readonly name: string }[]): string {
 function sinceOf(members: readonly MemberState[], now: number): string {
   const since = members.flatMap(({ missingSince }) => missingSince ?? [])
   return since.length === 0 ? '' : ` (missing for ${formatDuration(now - Math.min(...since))})`
+}
+
+/** Counts a group's entries. A member that restarts without a leader does not know how many of its entries are committed. */
+export function describeEntries({ committed, stored }: GroupState): string {
+  if (stored === undefined) return `${formatCount(committed)} entries committed`
+  return `${formatCount(stored)} entries in the longest log, ${formatCount(committed)} known to be committed`
 }
 
 /** Says which rules a group follows, and how many members have later ones. Returns undefined if none has a `rulesVersion`. */

@@ -1,6 +1,6 @@
 import { formatBytes, plural } from '../terminal/units.ts'
 import { groupListOf } from './holders.ts'
-import { byName, type NameOf, type ObservedNode } from './observed-node.ts'
+import { byName, type NameOf, type ObservedNode, readable } from './observed-node.ts'
 import type { ClientState } from './types.ts'
 
 /** Queued bytes from which a client counts as slow. Its replica drops the link at 16 MiB. */
@@ -32,7 +32,7 @@ export function clientStates(observed: readonly ObservedNode[], nameOf: NameOf):
     for (const { id: group, name: database, role, state, reason } of groupListOf(report)) {
       if (role !== 'client' || group === undefined) continue
       const known = states.get(peerId + group)
-      const missing = state === 'full' ? undefined : reason
+      const missing = state === 'full' ? undefined : reason && readable(reason, nameOf)
       // Only the client of a database names its replica.
       const { replica: by } = report?.clientOf?.find((each) => each.group === group) ?? { replica: known?.replica?.peerId }
       const { lag, queuedBytes = 0 } = (known?.replica?.peerId === by ? known : undefined) ?? {}

@@ -38,7 +38,9 @@ export function functionStates(observed: readonly ObservedNode[], nameOf: NameOf
     for (const id of unreported) add(id, 'handler', { peerId, name, report: undefined })
   }
   const present = new Set(nodes.map(({ peerId }) => peerId))
-  return Array.from(byFunction, ([id, parties]) => functionState(id, parties, present)).toSorted(
+  const isPartial = nodes.some(({ report }) => report === undefined || report.omitted.functions !== undefined)
+  const doubt = isPartial ? ({ mayHaveOtherCallers: true } as const) : {}
+  return Array.from(byFunction, ([id, parties]) => ({ ...functionState(id, parties, present), ...doubt })).toSorted(
     (a, b) => Number(isInTrouble(b)) - Number(isInTrouble(a)) || byName(a, b) || (a.version ?? -1) - (b.version ?? -1),
   )
 }

@@ -57,6 +57,8 @@ function groupState(
   const report = authority?.report
   const voters = report?.voters ?? { total: 0, up: 0, needed: 1 }
   const conflict = sidesAmong(statements, nameOf)
+  const committed = Math.max(0, ...statements.map((each) => each.report.committed))
+  const stored = Math.max(0, ...statements.map((each) => each.report.stored ?? 0))
   const holders = holdings.map(({ holder }) => holder)
   const announcers = claimed.filter(({ isVisitor }) => !isVisitor)
   const health = report === undefined ? healthWithoutDetails(holders, announcers) : healthOf(report, holders, conflict.length > 0)
@@ -68,7 +70,8 @@ function groupState(
     health,
     leader: report?.leader,
     term: report?.term ?? 0,
-    committed: Math.max(0, ...statements.map(({ report: { committed } }) => committed)),
+    committed,
+    ...(report?.leader === undefined && stored > committed && { stored }),
     rulesVersion: report?.rulesVersion,
     voters,
     mayLose: report?.mayLose ?? 0,

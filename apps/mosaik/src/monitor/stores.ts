@@ -1,6 +1,7 @@
 /** What the nodes say of their disks, and of the stores that they have not opened. */
+import { shortId } from '@mosaik/core'
 import type { DiskReport } from '@mosaik/inspect'
-import { formatBytes, formatList, plural } from '../terminal/units.ts'
+import { formatBytes, plural } from '../terminal/units.ts'
 import { groupListOf } from './holders.ts'
 import type { NameOf, ObservedNode } from './observed-node.ts'
 import type { Finding, GroupState, NodeState, Overview, StoreState } from './types.ts'
@@ -82,12 +83,8 @@ function storeAdvice({ peerId, report }: NodeState, { groups, unopened }: Overvi
   if (report?.groupList === undefined)
     return `${EARLIER_DATA}. Before release 0.14, a node also lists the store of a group that has failed, so check its /readyz`
   const ids = new Set(unopened.filter((store) => store.peerId === peerId).map(({ id }) => id))
-  const users = new Set(
-    groups
-      .filter(({ id }) => ids.has(id))
-      .flatMap(({ holders, members }) => [...holders.map(({ node }) => node), ...members.map(({ name }) => name)]),
-  )
-  if (users.size > 0) return `${EARLIER_DATA}. Keep it, because such a group is still in use on ${formatList([...users])}`
+  const inUse = groups.find(({ id }) => ids.has(id))
+  if (inUse !== undefined) return `${EARLIER_DATA}. Keep it, because other nodes still use ${inUse.name ?? shortId(inUse.id)}`
   const isTroubled = report.groupList.some(({ state }) => state === 'failed' || state === 'waiting')
   return isTroubled
     ? `${EARLIER_DATA}. Keep it until all groups of this node serve`

@@ -172,6 +172,8 @@ export interface GroupState {
   readonly term: number
   /** Highest commit index that any member reports. */
   readonly committed: number
+  /** Index of the last entry of the longest log that a member reports. Set only without a leader, and if it exceeds `committed`. */
+  readonly stored?: number
   /** The version of the rules that the group follows. Undefined if its report does not say. */
   readonly rulesVersion?: number | undefined
   readonly voters: { readonly total: number; readonly up: number; readonly needed: number }
@@ -315,6 +317,8 @@ export interface FunctionState {
   readonly handlers: readonly FunctionEnd[]
   /** The nodes that have an open caller. */
   readonly callers: readonly FunctionEnd[]
+  /** Set if a running node has sent no report, or has omitted functions from it. Only reports list callers. */
+  readonly mayHaveOtherCallers?: true
   readonly edges: readonly CallEdge[]
   /** Calls since the handlers and callers were created. Undefined if no node reports the function. */
   readonly total: CallFigures | undefined

@@ -145,6 +145,7 @@ export class NodeReporter {
       voters,
       mayLose: voters.up - voters.needed,
       isDurable: store.durable,
+      stored: store.last.index,
     }
   }
 

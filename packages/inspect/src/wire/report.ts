@@ -202,7 +202,7 @@ function readGroup(group: ReportFields): GroupReport | undefined {
     lineage: group.id('lineage'),
     committed: group.amount('committed'),
     applied: group.amount('applied'),
-    ...numbers(group, ['rulesVersion']),
+    ...numbers(group, ['stored', 'rulesVersion']),
     members: group.list('members', MAX_REPORT_PEERS, readMember),
     omittedMembers: group.amount('omittedMembers'),
     voters: { total: voters.amount('total'), up: voters.amount('up'), needed: voters.amount('needed') },

@@ -1,0 +1,139 @@
+import { defineFunction, defineLocks, inspect, uniqueId } from '@mosaik/node'
+import { describe, expect, it } from 'vitest'
+import { functionRows } from '../../src/commands/tables.ts'
+import { describeEntries, groupAdvice } from '../../src/monitor/advice.ts'
+import { listAlerts } from '../../src/monitor/alerts.ts'
+import { diagnose } from '../../src/monitor/diagnose.ts'
+import { buildOverview } from '../../src/monitor/overview.ts'
+import { group, member, NOW, observedNode, peer } from '../reports.ts'
+import { inService, REPLICAS } from './service.ts'
+import { TROUBLES } from './troubles.ts'
+
+const look = (...nodes) => buildOverview(uniqueId('test'), NOW, nodes)
+const verdictsOf = (findings, name) => findings.filter(({ check }) => check === name).map(({ verdict }) => verdict)
+const verdicts = (name, ...nodes) => verdictsOf(diagnose(look(...nodes), NOW), name)
+const listed = (name, state, more) => ({ id: uniqueId(name), name, kind: 'group', role: 'member', state, machine: 'memory', ...more })
+const silent = (name, code) => observedNode(name, { groups: [group('book')] }, { report: undefined, problem: { code, message: code } })
+const led = (...members) => group('book', { role: 'leader', leader: peer('a'), members: [member('a'), ...members] })
+const GIB = 2 ** 30
+
+describe('a group without the report of a member', () => {
+  it.each([
+    ['ERR_TIMEOUT', 'ERR_UNREACHABLE', 'problem', 'critical'],
+    ['ERR_NOT_ALLOWED', 'ERR_NOT_ALLOWED', 'warning', 'warning'],
+    ['ERR_NOT_SERVED', 'ERR_TIMEOUT', 'warning', 'warning'],
+  ])('after %s and %s is a %s', (first, second, verdict, severity) => {
+    const nodes = [silent('a', first), silent('b', second)]
+    expect(verdicts('groups', ...nodes)).toEqual([verdict])
+    expect(listAlerts(look(...nodes), NOW)).toMatchObject([{ severity, title: expect.stringContaining('could not be checked') }])
+  })
+
+  it('is a warning if a report omits it for length, even while a client waits', () => {
+    const cutShort = observedNode('a', { groupList: [], omitted: { groups: 1, groupList: 1 } }, { groups: new Set([uniqueId('book')]) })
+    const client = observedNode('web', { groupList: [listed('book', 'waiting', { role: 'client' })] })
+    expect([verdicts('groups', cutShort), verdicts('groups', cutShort, client)]).toEqual([['warning'], ['warning']])
+  })
+
+  it('on nodes without inspection is a problem only while they are not ready', { tags: ['slow'] }, () => {
+    const story = async (service) => {
+      await service.stop('web')
+      const { code, findings } = await service.doctor()
+      expect([code, verdictsOf(findings, 'groups')]).toEqual([0, ['warning']])
+      await service.restart(REPLICAS, { hangs: true })
+      await service.pass(5)
+      expect((await service.doctor()).code).toBe(1)
+      await service.restart(REPLICAS)
+      await service.pass(15)
+      expect((await service.doctor()).code).toBe(0)
+    }
+    return inService('shop', story, { inspect: false })
+  })
+})
+
+describe('advice on a voter that the leader cannot reach', () => {
+  const leader = observedNode('a', { groups: [led(member('b'), member('c', { isReachable: false }))] })
+  const adviceWith = (parts) => groupAdvice(look(leader, observedNode('c', parts)).groups[0], NOW).join(' ')
+
+  it.each([
+    ['its list', { groups: [group('book')], groupList: [listed('book', 'waiting', { reason: 'its disk hangs' })] }],
+    ['the report of release 0.13', { groups: [group('book', { missing: 'its disk hangs' })] }],
+  ])('quotes the reason in %s', (_, parts) => expect(adviceWith(parts)).toBe('On c: its disk hangs.'))
+
+  it('guesses at a firewall if it gives no reason', () => expect(adviceWith({ groups: [group('book')] })).toContain('firewall'))
+})
+
+describe('a node of release 0.13', () => {
+  it('has its disks judged by their free space, and a later node by its own verdict', () => {
+    const disk = (free, room) => observedNode('a', { disks: [{ groups: [], free, size: 100 * GIB, room }] })
+    const nodes = [disk(GIB), disk(5 * GIB), disk(50 * GIB), disk(GIB, 'enough'), disk(50 * GIB, 'full')]
+    expect(nodes.flatMap((node) => verdicts('disks', node))).toEqual(['problem', 'warning', 'ok', 'ok', 'problem'])
+  })
+
+  it('is full at its memory limit, and needs the databases of which it is a client', () => {
+    const full = observedNode('a', { groups: [{ ...led(member('b'), member('c')), kind: 'database' }], memory: { used: 2, limit: 2 } })
+    const client = observedNode('web', { clientOf: [{ name: 'shop', group: uniqueId('shop'), missing: 'no replica', collections: [] }] })
+    expect(look(full, client).groups.map(({ health }) => health)).toEqual(['stopped', 'full'])
+  })
+
+  it('lists the store of a failed group as unopened, so none of its stores is offered for removal', () => {
+    const node = observedNode('a', { unopenedStores: { count: 1, stores: [{ directory: '/data/1', title: 'group book' }] } })
+    expect(diagnose(look(node), NOW).find(({ check }) => check === 'stores').help).not.toContain('remove')
+  })
+})
+
+it('no store is offered for removal beside a group that has failed, because it may have the data of that group', () => {
+  const groupList = [listed('book', 'failed'), listed('earlier', 'unopened', { role: 'stored' })]
+  const node = observedNode('a', { groupList, unopenedStores: { count: 1, stores: [{ directory: '/data/1' }] } })
+  expect(diagnose(look(node), NOW).find(({ check }) => check === 'stores').help).not.toContain('remove')
+})
+
+it('a report keeps the lists that release 0.13 reads, without the store of a failed group', { tags: ['slow'] }, () =>
+  inService('shop', async (service) => {
+    await TROUBLES['corrupt on all'](service)
+    await service.pass(10)
+    const [r1, web] = ['r1', 'web'].map((label) => service.nodes.get(label).network)
+    const report = await inspect(web, r1.local.id)
+    expect(report.groupList.map(({ name, state, machine }) => `${name} ${state} ${machine}`)).toEqual([
+      'shop failed memory',
+      'sql serving disk',
+      'auction serving memory',
+    ])
+    expect(report.unopenedStores).toBeUndefined()
+    expect((await inspect(r1, web.local.id)).clientOf).toMatchObject([{ name: 'shop', missing: expect.stringContaining('no replica') }])
+    expect(await service.mosaik('group shop')).toMatchObject([{ health: 'failed', advice: [expect.stringContaining('ERR_STORAGE')] }])
+  }),
+)
+
+it('a node that withholds names has none in its list, and Locks are not full at the memory limit', { tags: ['slow'] }, () => {
+  const story = async (service) => {
+    const { world } = service
+    const bootstrap = service.nodes.get('r1').network.local.addresses
+    const network = await world.node('shop', { memoryLimit: '1MiB', discovery: { bootstrap, about: { names: false } } })
+    network.database('shop')
+    network.collections.writer(defineLocks('doors'))
+    await TROUBLES['at the memory limit'](service)
+    await service.pass(10)
+    const { groupList } = await inspect(network, network.local.id)
+    expect(groupList.map(({ kind, state }) => `${kind} ${state}`)).toEqual(['database full', 'locks serving'])
+    expect(JSON.stringify(groupList)).not.toMatch(/shop|doors/)
+  }
+  return inService('shop', story, { memoryLimit: '2MiB' })
+})
+
+it('a member that restarts without a leader shows the length of its log', { tags: ['slow'] }, () =>
+  inService('auction', async (service) => {
+    for (let n = 0; n < 50; n++) await service.write(n)
+    const [{ committed }] = await service.mosaik('group auction')
+    await TROUBLES['all replicas killed'](service)
+    await service.start('r1')
+    await service.pass(10)
+    const [state] = await service.mosaik('group auction')
+    expect(describeEntries(state)).toMatch(new RegExp(`^${committed} entries in the longest log, \\d+ known to be committed$`))
+  }),
+)
+
+it('the callers of a function are unknown while a node gives no report', () => {
+  const handler = observedNode('a', {}, { functions: new Set([defineFunction('double').id]) })
+  const callersOf = (...nodes) => functionRows(look(...nodes))[0][2]
+  expect([callersOf(handler), callersOf(handler, silent('b', 'ERR_NOT_SERVED'))]).toEqual(['nobody', 'unknown'])
+})
