@@ -92,6 +92,7 @@ function collectionCommand(kind: EntryKind): ProgramCommand<Flags> {
       new Option('--key <column>', 'column or field that holds the keys of an import').default('key'),
       encodingFlag('the file to import'),
       new Option('--text', 'import all CSV cells as text, even numbers'),
+      new Option('--decimal-comma', 'import CSV cells such as "1,10" as decimal numbers').conflicts('text'),
       new Option('--skip <number>', 'number of entries to skip, to resume an interrupted import').argParser(wholeNumber(0)).default(0),
       new Option('--replace', 'make an import also remove the entries that are not in the file'),
       new Option('--stale', 'without a majority, export the best remaining copy'),

@@ -25,11 +25,14 @@ export interface CsvColumn {
    */
   readonly isExport: boolean
   readonly separator: string
+  /** Whether the user has stated that a comma in a number is a decimal mark. */
+  readonly hasDecimalComma: boolean
 }
 
 /**
  * Infers the type of a CSV column. A type is chosen only if every non-empty cell has that type; otherwise the column is
- * text. Cells such as 007 or 1E5 count as text. Throws a `LineError` for an ambiguous number such as 1,234.
+ * text. Cells such as 007 or 1E5 count as text. Throws a `LineError` for an ambiguous number such as 1,234,
+ * and for 1,10 between commas.
  */
 export function typeOf(column: CsvColumn, rows: readonly TableRow[]): ColumnType {
   const textOf = ({ cells }: TableRow): string => (cells[column.place] as string).trim()
@@ -40,7 +43,8 @@ export function typeOf(column: CsvColumn, rows: readonly TableRow[]): ColumnType
     const [first] = marked
     if (first === undefined || !marked.every((row) => /^-?[1-9]\d{0,2}[.,]\d{3}$/.test(textOf(row)))) return
     const [whole, fraction] = [textOf(first).replace(mark, ''), textOf(first).replace(mark, '.')]
-    const help = `write ${whole} or ${fraction}0, or keep the cells as text with --text`
+    const decimals = mark === ',' ? 'read decimals with --decimal-comma, ' : ''
+    const help = `write ${whole} or ${fraction}0, ${decimals}or keep the cells as text with --text`
     throw new LineError(first, `${column.name} is ${textOf(first)}, which may mean ${whole} or ${Number(fraction)}; ${help}`)
   }
   if (filled.length === 0) return 'text'
@@ -51,11 +55,20 @@ export function typeOf(column: CsvColumn, rows: readonly TableRow[]): ColumnType
   }
   if (all((text) => BOOLEAN.test(text))) return 'boolean'
   if (all((text) => !text.includes('.') && isNumber(text.replace(',', '.'), column))) {
+    if (column.hasDecimalComma) return 'number with a comma'
+    const first = filled.find((row) => textOf(row).includes(',')) as TableRow
     refuseAmbiguous(',')
+    // Spreadsheets with a decimal comma usually separate cells otherwise, so such a cell may as well be a list.
+    if (column.separator === ',') throw listOrDecimal(first, column.name, textOf(first))
     return 'number with a comma'
   }
   const isJson = all((text) => text === 'null' || BOOLEAN.test(text) || isNumber(text, column) || jsonOf(text) !== undefined)
   return isJson && !all((text) => text.startsWith('"')) ? 'JSON' : 'text'
+}
+
+function listOrDecimal(row: TableRow, name: string, cell: string): LineError {
+  const help = 'read decimals with --decimal-comma, or keep the cells as text with --text'
+  return new LineError(row, `${name} is ${cell}, which may mean the decimal ${cell.replace(',', '.')} or a list; ${help}`)
 }
 
 /**

@@ -11,6 +11,14 @@ export interface CsvTable {
   readonly rows: readonly TableRow[]
 }
 
+/** What the user has stated about the cells of a table. */
+export interface CellRules {
+  /** Whether to read all cells as text, even those that look like numbers. */
+  readonly isText: boolean
+  /** Whether a comma in a number is a decimal mark, even where it could mean something else. */
+  readonly hasDecimalComma?: boolean
+}
+
 /** Throws if the first row does not look like a header, or if it repeats a name. */
 export function checkHeader(names: readonly string[]): void {
   if (names.every((name) => name === '' || NUMBER.test(name)))
@@ -32,7 +40,7 @@ export function checkHeader(names: readonly string[]): void {
 export function fromTable(
   table: CsvTable,
   shape: EntryShape,
-  isText: boolean,
+  { isText, hasDecimalComma = false }: CellRules,
 ): { readonly types: ReadonlyMap<string, ColumnType>; readonly found: Iterable<LocatedEntry> } {
   checkUnnamed(table)
   const { separator, rows } = table
@@ -41,7 +49,7 @@ export function fromTable(
   const parts = partsOf(names, shape)
   const isExport = names.every((name) => shape.fields.includes(name.toLowerCase()))
   const columns = table.names
-    .map((name, place): CsvColumn => ({ name, place, separator, isExport, isKey: name === parts.get('key') }))
+    .map((name, place): CsvColumn => ({ name, place, separator, isExport, hasDecimalComma, isKey: name === parts.get('key') }))
     .filter(({ name, place }) => name !== '' && place !== expiry)
   const types = new Map(columns.map((column) => [column.name, isText ? 'text' : typeOf(column, rows)]))
   const read = (row: TableRow, column: CsvColumn): unknown =>
