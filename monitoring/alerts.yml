@@ -120,6 +120,19 @@ groups:
           summary: '{{ $labels.name }} is offline on the client {{ $labels.instance }}, so calls fail there.'
           description: Read the cause at the client's /readyz. Check that a majority of the replicas runs, and that the client reaches them.
 
+      # An election fails calls for a few seconds. This rule also sees outages that are each too short for the two above.
+      - alert: MosaikCallsFailing
+        expr: |
+          sum without (call, code) (
+            increase(mosaik_groups_calls_failed_total{code=~"ERR_OFFLINE|ERR_UNKNOWN"}[5m]) > 0
+            or increase(mosaik_groups_calls_failed{code=~"ERR_OFFLINE|ERR_UNKNOWN"}[5m]) > 0
+          ) * on (network, group) group_left (name, kind) mosaik:group:name
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Calls to {{ $labels.name }} keep failing on {{ $labels.instance }} with ERR_OFFLINE or ERR_UNKNOWN.
+          description: Run `mosaik doctor`. Look for packet loss, a slow disk or a blocked event loop on the replicas, or raise the `timeout` of the calls.
+
       - alert: MosaikMajorityLost
         expr: mosaik:group:recent_events{event="recovered"}
         labels: { severity: critical }

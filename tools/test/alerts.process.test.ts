@@ -50,6 +50,10 @@ const CASES: Readonly<Record<string, Case>> = {
   MosaikNodeNotReady: { series: `mosaik_network_ready{${NETWORK}}`, bad: '1x45 0x70', harmless: '0x5 1x110', name: 'shop' },
   MosaikGroupOffline: ofGroup('mosaik_groups_raft_online', '1x55 0x10', '0 1x20 0 0 1x90'),
   MosaikClientOffline: ofGroup('mosaik_groups_client_online', '1x55 0x10', '0 1x20 0 0 1x90'),
+  MosaikCallsFailing: {
+    ...ofGroup('', '0x45 1+1x75', '0x20 30 60 90x90'),
+    series: `mosaik_groups_calls_failed*{${GROUP},call="query",code="ERR_OFFLINE"}`,
+  },
   MosaikMajorityLost: once('mosaik_groups_raft_lineages_recovered*'),
   MosaikGroupInConflict: ofGroup('mosaik_groups_raft_conflicts', '0x55 1x65', '0x20 1 0x90'),
   MosaikStatesDiffer: ofGroup('mosaik_groups_state_disputed', '0x55 1x65', '0x20 1 0x90'),

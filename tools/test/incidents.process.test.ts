@@ -61,6 +61,17 @@ const INCIDENTS: Readonly<Record<string, Incident>> = {
       await scrape(14)
     },
   },
+  'a web pod loses its connections for a moment in every minute': {
+    fires: ['CallsFailing web shop'],
+    async play({ world, web: [{ network, db }] }, scrape) {
+      await scrape(14, async () => {
+        world.partition(network)
+        await expect(db.writer(Orders).set('tea', 1, { timeout: 500 })).rejects.toThrow(/deadline has passed|nothing was sent/)
+        world.heal()
+        await db.writer(Orders).set('tea', 1)
+      })
+    },
+  },
   'the workers cannot reach the issuer of their tickets': {
     fires: ['TicketExpiring worker shop'],
     async play({ pods }, scrape) {
@@ -210,7 +221,7 @@ const INCIDENTS: Readonly<Record<string, Incident>> = {
     },
   },
   'all disks are slow': {
-    fires: ['CommitsSlow replica shop'],
+    fires: ['CommitsSlow replica shop', 'CallsFailing replica shop'],
     volume: 2 ** 30,
     async play(shop, scrape) {
       for (const { volume } of shop.replicas) volume.shape({ size: 2 ** 30, writeLatency: 600 })

@@ -59,6 +59,8 @@ export interface ClientSide {
   arrival(): () => boolean
   /** Asks the replica to send changes without a delay, because a write waits for its turn. */
   hurry(): void
+  /** Counts a call that has timed out before it could be sent. */
+  countFailure(call: 'command' | 'query', error: MosaikError): void
   open(slot: object, wantsCopy: boolean): LocalPart
   release(slot: object): void
   /** Resolves with the replica's `list()`, after a strong read. */

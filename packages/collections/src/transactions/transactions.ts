@@ -287,7 +287,11 @@ export class Transactions {
   #assertTimeLeft({ timeout, deadline, conflicts }: Progress): void {
     if (this.#now() < deadline) return
     const { log } = this.#replica
-    if (!log.isOnline) throw new MosaikError('ERR_OFFLINE', `the transaction has written nothing: ${log.missing ?? 'no leader is known'}`)
+    if (!log.isOnline) {
+      const error = new MosaikError('ERR_OFFLINE', `the transaction has written nothing: ${log.missing ?? 'no leader is known'}`)
+      log.client?.countFailure('command', error)
+      throw error
+    }
     throw new MosaikError(
       'ERR_CONFLICT',
       `a transaction on ${this.#title} has written nothing, because other writes to its keys came first for ${timeout} ms (${conflicts} failed attempts); raise its timeout, spread the writes over more keys, or let all of them use increment()`,

@@ -2,6 +2,7 @@ import { type Clock, MosaikError, type Prng } from '@mosaik/core'
 import { AbortTracker, createFifo } from '@mosaik/core/internal'
 import { type CallLimits, type CallMethod, PendingCall } from '../driver/calls/call.ts'
 import { MAX_CALLS } from '../driver/calls/pending-proposals.ts'
+import type { LatencySampler } from '../driver/status/metrics.ts'
 import { SequenceMap } from '../logic/sequence-map.ts'
 import type { Index } from '../logic/types.ts'
 import { AbandonedCalls } from './abandoned-calls.ts'
@@ -35,6 +36,8 @@ type AnyCall = ClientCall<unknown>
 interface CallsContext {
   readonly clock: Clock
   readonly prng: Prng
+  /** Times the last call of each message. */
+  readonly latency?: LatencySampler
   /** Schedules a call of `requests`. */
   wake(): void
   missing(): string
@@ -77,6 +80,10 @@ export class ClientCalls {
 
   get session(): string | undefined {
     return this.#session
+  }
+
+  get size(): number {
+    return this.#pending.size
   }
 
   call<R>(
@@ -128,7 +135,9 @@ export class ClientCalls {
       this.#inFlight.set(call.number, bytes)
       this.#inFlightBytes += bytes
     }
-    return calls.length === 0 ? [] : [['calls', this.#lane, this.#session, lowWater, calls]]
+    if (calls.length === 0) return []
+    this.#context.latency?.begin((calls.at(-1) as SentCall)[0])
+    return [['calls', this.#lane, this.#session, lowWater, calls]]
   }
 
   receive(outcome: Exclude<Outcome, { 0: 'answer' }>): void {
@@ -140,6 +149,7 @@ export class ClientCalls {
       this.#inFlightBytes -= this.#inFlight.get(outcome[2]) ?? 0
       const isUnknown = this.#inFlight.delete(outcome[2]) && outcome[0] === 'refused' && outcome[3][0] === 'ERR_UNKNOWN'
       this.abandoned.decided(outcome[2])
+      this.#context.latency?.completed(outcome[2])
       if (isUnknown && this.#lane !== URGENT_LANE) this.abandoned.add(outcome[2], false) // a former replica may still propose its copy
       if (call !== undefined) call.sent = false // it has an outcome, so its rejection abandons nothing
       if (call !== undefined && outcome[0] === 'refused')

@@ -2,6 +2,7 @@ import { type CanonicalValue, type Clock, MosaikError } from '@mosaik/core'
 import { AbortTracker, canonicalPooled, type Waiter } from '@mosaik/core/internal'
 import type { CallLimits } from '../driver/calls/call.ts'
 import type { AbandonedCalls } from './abandoned-calls.ts'
+import type { ClientMetrics } from './client-metrics.ts'
 import type { ReplicaLink } from '../link/replica-link.ts'
 import { fitsWindow, MAX_REQUEST_BYTES, type Outcome, type ReplicaError, type Request, WINDOW } from '../link/wire.ts'
 
@@ -36,6 +37,7 @@ interface Read extends ReadTerms, Waiter<Read>, PromiseWithResolvers<CanonicalVa
 /** The strong reads of a client. They are safe to repeat, so each new link gets those that do not wait on an earlier one. */
 export class ClientReads {
   readonly #clock: Clock
+  readonly #metrics: ClientMetrics
   readonly #aborts: AbortTracker<Read>
   readonly #reads = new Map<number, Read>()
   #unsent = new Set<Read>()
@@ -45,10 +47,15 @@ export class ClientReads {
   #inFlightBytes = 0
   #next = 1
 
-  constructor(clock: Clock, abandoned: AbandonedCalls) {
+  constructor(clock: Clock, abandoned: AbandonedCalls, metrics: ClientMetrics) {
+    this.#metrics = metrics
     this.#abandoned = abandoned
     this.#clock = clock
     this.#aborts = new AbortTracker(clock, (read, reason) => this.#end(read).reject(reason))
+  }
+
+  get size(): number {
+    return this.#reads.size
   }
 
   get hasUnsent(): boolean {
@@ -98,6 +105,7 @@ export class ClientReads {
       if (read.mayBlock) read.link = link
       requests.push(['ask', read.id, read.question])
     }
+    if (requests.length > 0) this.#metrics.reads.begin(requests.at(-1)?.[1] as number)
     return requests
   }
 
@@ -105,6 +113,7 @@ export class ClientReads {
     const read = this.#reads.get(id)
     this.#inFlightBytes -= this.#inFlight.get(id) ?? 0
     this.#inFlight.delete(id)
+    this.#metrics.reads.completed(id)
     if (read === undefined) return
     this.#end(read)
     if (read.signal?.aborted === true) read.reject(read.signal.reason)

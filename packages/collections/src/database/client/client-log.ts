@@ -142,6 +142,10 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
     if (this.isOnline) this.#holdings.hurry()
   }
 
+  countFailure(call: 'command' | 'query', error: MosaikError): void {
+    this.#client.metrics.failed(call, error)
+  }
+
   release(slot: Slot): void {
     if (this.#client.ended === undefined) this.#holdings.close(slot)
   }
@@ -173,7 +177,11 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
     await this.#ask(null, options)
     if (hasArrived === undefined || hasArrived()) return
     const left = began + check.duration('timeout', options?.timeout, { default: 15_000 }) - clock.monotonic()
-    const late = (): Error => new MosaikError('ERR_OFFLINE', `the query timed out: ${this.missing ?? 'a copy has not arrived yet'}`)
+    const late = (): Error => {
+      const error = new MosaikError('ERR_OFFLINE', `the query timed out: ${this.missing ?? 'a copy has not arrived yet'}`)
+      this.countFailure('query', error)
+      return error
+    }
     const arrival = (signal: AbortSignal): Promise<unknown> => this.wakeups.until(hasArrived, { signal })
     await deadline(clock, Math.max(0, left), arrival, late, options?.signal && { signal: options.signal })
   }
