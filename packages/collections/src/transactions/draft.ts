@@ -1,8 +1,10 @@
-import { MosaikError } from '@mosaik/core'
+import { type CanonicalValue, MosaikError } from '@mosaik/core'
+import { warnOnce } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import { invalidDatum } from '../logic/invalid.ts'
 import { findKeyText, keyOfText, keyText } from '../logic/keys/key-text.ts'
 import { isSameStored, type Stored, type StoredElement, storedOf } from '../logic/values/stored.ts'
+import { hasField, strippedFields } from '../logic/values/stripped.ts'
 import { addendArgument, type KeyRead, type KeyWrite, valueDigestOf } from '../kinds/map/machine/arguments.ts'
 import { type EntryEnding, type MapEntries, incremented } from '../kinds/map/machine/entries.ts'
 import type { CollectionCommand } from '../machine/types.ts'
@@ -27,8 +29,12 @@ export function endingOf({ ttl, lease: isLeased }: CheckedLifetime, lease: strin
 
 /** Converts a caller's value. Encoding refuses what cannot be stored, and detaches the value from an object that may still change. */
 export function valueToStore<V>(element: StoredElement<V>, given: V): Stored<V> {
+  return storedOf(element, acceptValue(element, given), LIMITS)
+}
+
+function acceptValue<V>(element: StoredElement<V>, given: V): CanonicalValue {
   if (given === undefined) throw invalidDatum('cannot be stored: value is undefined; remove the entry instead', given)
-  return storedOf(element, given, LIMITS)
+  return element.accept(given)
 }
 
 /** A value that a body reads in place of the replica's. See `Chain`. */
@@ -66,6 +72,8 @@ export class MapDraft<K, V> {
   #current: DraftWriter | undefined
   /** The handle whose lease holds the leased entries. */
   #leaseHolder: DraftWriter | undefined
+  /** The stored value that the body has read last. */
+  #lastRead: Stored<V> | undefined
   readonly #entries: MapEntries<K, V>
   readonly #followed: FollowedKeys | undefined
   readonly #uncommitted: Uncommitted | undefined
@@ -111,6 +119,7 @@ export class MapDraft<K, V> {
     const own = this.writes.get(text)
     const stored = own === undefined ? this.#stored(text) : own.value
     if (own === undefined) this.reads.set(text, stored)
+    this.#lastRead = stored ?? this.#lastRead
     const added = this.increments.get(text)
     if (added !== undefined) return value.copy(incremented(stored, added.by) as V)
     return stored === undefined ? undefined : value.copy(stored)
@@ -118,7 +127,11 @@ export class MapDraft<K, V> {
 
   insert(key: K, given: V, lifetime: CheckedLifetime | null): void {
     const { keyToPut, value: element } = this.#entries
-    const [text, value] = [keyText(keyToPut.accept(key)), valueToStore(element, given)]
+    const text = keyText(keyToPut.accept(key))
+    const output = acceptValue(element, given)
+    const value = storedOf(element, output, LIMITS)
+    // A body that moves an entry has read it under another key.
+    if (element.typing.schema !== undefined) this.#warnIfStripped(this.reads.get(text) ?? this.#lastRead, given, output)
     if (lifetime?.lease === true) this.#takeLease()
     this.writes.set(text, { value, lifetime })
     this.increments.delete(text)
@@ -157,6 +170,20 @@ export class MapDraft<K, V> {
     if (this.#uncommitted?.text === text) return this.#uncommitted.value as Stored<V> | undefined
     this.#followed?.need(this.replica, text)
     return this.#entries.tree.get(text)
+  }
+
+  /** Warns if the schema has removed a field of the stored value `read` that the body has passed on in `given`. */
+  #warnIfStripped(read: Stored<V> | undefined, given: V, output: unknown): void {
+    if (read === undefined) return
+    const paths = strippedFields(given, output)
+    if (paths.length === 0) return
+    const stored = this.#entries.value.open(read)
+    if (!paths.some((path) => hasField(stored, path))) return
+    const { logger, publicName } = this.replica
+    warnOnce(
+      logger,
+      `this node's schema strips a stored field from an entry of the Map ${publicName} in an update or a transaction; if other nodes use the field, give this one a schema that keeps unknown fields, such as z.looseObject, and otherwise leave the field out of the new value`,
+    )
   }
 
   #takeLease(): void {

@@ -13,7 +13,7 @@ const KINDS: Readonly<Record<string, string>> = { '[object Date]': 'date', '[obj
  * Returns a value's type, such as `array`, `bytes` or `date`. Class instances count as `object`, because only their
  * fields are stored.
  */
-function kindOf(value: unknown): string {
+export function kindOf(value: unknown): string {
   if (typeof value !== 'object') return typeof value
   if (value === null) return 'null'
   if (Array.isArray(value)) return 'array'

@@ -150,9 +150,9 @@ function hasDefaults(view: unknown, data: unknown): boolean {
   return Object.entries(view).some(([key, value]) => hasDefaults(value, (data as Record<string, unknown>)[key]))
 }
 
-/** Converts a caller's value to the form in which a replica would keep it. Throws `ERR_INVALID_DATUM`. */
-export function storedOf<T>(element: StoredElement<T>, value: T, limits: CanonicalLimits): Stored<T> {
-  const bytes = canonicalPooled(element.accept(value), limits) as Buffer
+/** Converts a result of `element.accept` to the form in which a replica would keep it. Throws `ERR_INVALID_DATUM`. */
+export function storedOf<T>(element: StoredElement<T>, accepted: CanonicalValue, limits: CanonicalLimits): Stored<T> {
+  const bytes = canonicalPooled(accepted, limits) as Buffer
   const data = isScalarHead(bytes[0] as number) ? decodeCanonicalAt(bytes, 0, bytes.length) : new Encoded(bytes, 0, bytes.length)
   return element.receive(data as CanonicalValue)
 }
