@@ -1,8 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { type Codec, type Gauge, type Labels, type Logger, type MetricsScope, MosaikError } from '@mosaik/core'
+import { chargedBytes, SELF_LIMITED } from '../kinds/map/logic/bounds.ts'
 import { MapEntries } from '../kinds/map/machine/entries.ts'
 import type { MapRoom } from '../kinds/map/types.ts'
-import type { CollectionCommand, CollectionMachine } from '../machine/types.ts'
+import type { CollectionCommand, CollectionMachine, Obstacle } from '../machine/types.ts'
 import type { CollectionLog } from './log.ts'
 
 /** Fractions of the memory limit. The node warns when its usage reaches `warn`, and again only after it has been below `calm`. */
@@ -57,7 +58,12 @@ class JobCredit {
   }
 }
 
-/** Whether `error`, or its cause, is that of a write that was refused for lack of room, and not for a limit of one collection. */
+/** Returns the error of a write that is refused for lack of room. */
+export function outOfRoom({ subject, cause }: Obstacle): MosaikError {
+  return new MosaikError('ERR_FULL', `${subject}${CANNOT_GROW}${cause}`)
+}
+
+/** Whether `error`, or its cause, is a result of `outOfRoom`. A fixed limit of one collection, such as a capacity, gives none. */
 export function isOutOfRoom(error: unknown): boolean {
   const causes = [error, error instanceof Error ? error.cause : undefined]
   return causes.some((each) => MosaikError.is(each, 'ERR_FULL') && each.message.includes(CANNOT_GROW))
@@ -122,7 +128,7 @@ export class MemoryBudget {
 
   /**
    * Returns the node's limit and usage, for the Map `own`. `others` is the bytes of the other Maps whose `maxBytes` is at most
-   * the given one.
+   * the given one, or `SELF_LIMITED`.
    */
   roomOf(own: CollectionMachine<unknown>, maxBytes: number): MapRoom {
     const limit = Math.min(this.#limits.total, this.#limits.heap)
@@ -131,8 +137,15 @@ export class MemoryBudget {
       const all = [...this.#holders.keys()].flatMap((holder) => [...holder.machines()])
       this.#bounded = all.filter((machine) => maxBytesOf(machine) < Infinity)
     }
-    const others = this.#bounded.reduce((sum, machine) => sum + (machine !== own && maxBytesOf(machine) <= maxBytes ? machine.bytes : 0), 0)
-    return { limit, others, usedShare: this.#shareOf(this.#nearer) }
+    const isSmall = (bytes: number): boolean => bytes <= maxBytes || bytes === SELF_LIMITED
+    const others = this.#bounded.reduce((sum, machine) => sum + (machine !== own && isSmall(maxBytesOf(machine)) ? machine.bytes : 0), 0)
+    const { state } = own
+    return {
+      own: state instanceof MapEntries ? chargedBytes(state.tree, state.time.timers.size) : 0,
+      limit,
+      others,
+      usedShare: this.#shareOf(this.#nearer),
+    }
   }
 
   add(holder: Holder): void {
@@ -198,10 +211,8 @@ export class MemoryBudget {
     const codec = holder.root.machine.codecs?.command as Codec<CollectionCommand>
     // A client's replica decides, unless the credit has paid.
     if (this.jobCredit.pays(command.args, () => codec.encode(command).length) || client !== undefined) return
-    throw new MosaikError(
-      'ERR_FULL',
-      `the ${holder.slots === undefined ? 'collection' : 'database'} ${holder.root.publicName}${CANNOT_GROW}${this.whyFull(holder.log)}`,
-    )
+    const subject = `the ${holder.slots === undefined ? 'collection' : 'database'} ${holder.root.publicName}`
+    throw outOfRoom({ subject, cause: this.whyFull(holder.log) as string })
   }
 
   #review(): void {

@@ -3,9 +3,10 @@ import { closedError } from '@mosaik/core/internal'
 import type { CallOptions, LineageId } from '@mosaik/raft'
 import type { CollectionCommand, CollectionMachine } from '../machine/types.ts'
 import type { LocksState } from '../kinds/locks/state.ts'
+import { MAX_LAG_BYTES } from '../kinds/topic/state.ts'
 import type { CollectionGroup } from '../types/collection.ts'
 import type { CollectionLog, Execution, MemberGroup } from './log.ts'
-import type { MemoryBudget } from './memory-budget.ts'
+import { type MemoryBudget, outOfRoom } from './memory-budget.ts'
 import { isOnMember, type MemberCopy, LocalCopy, type Subject } from './local-copy.ts'
 import type { HostedSlots, LeaseDuties, RenewalBatch, CopyRuntime } from './copy-runtime.ts'
 import { driveGate } from './time/lock-gate.ts'
@@ -65,9 +66,11 @@ export class CollectionRuntime<State> implements CopyRuntime {
     root.listen(() => memory.update(this))
     if (!isOnMember(root)) return
     // A write may wait long after its call, and the writes ahead of it may take all the room.
-    root.group.leadership.checksSends = () => memory.isFull(log)
+    root.group.leadership.checksSends = () => memory.isFull(log) || machine.bytes > MAX_LAG_BYTES
     root.group.leadership.onFirstSend = (command) => {
-      if (slots?.neverGrows(command) !== true) memory.assertRoom(this, command)
+      const obstacle = machine.obstacleTo(command, init.name)
+      if (obstacle !== undefined) throw outOfRoom(obstacle)
+      if (memory.isFull(log) && slots?.neverGrows(command) !== true) memory.assertRoom(this, command)
     }
     this.ticks = machine.time && new TickDriver(root, machine.time, slots?.timers)
     if (init.hasGate) driveGate(root as MemberCopy<LocksState>)

@@ -92,6 +92,14 @@ export interface MachineObserver {
   replaced(dropped: number, displaced?: readonly (() => Displaced)[]): void
 }
 
+/** Why a collection cannot grow now. */
+export interface Obstacle {
+  /** The collection, as in `the topic orders`. */
+  readonly subject: string
+  /** The cause and its remedies. */
+  readonly cause: string
+}
+
 export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue' | 'locks' | 'work-queue' | 'topic'
 
 /**
@@ -120,6 +128,8 @@ export interface CollectionMachine<State> extends MergingStateMachine<Collection
   grows(command: CollectionCommand): boolean
   /** Whether a caller's command may replace a value, and is no removal. Throws `ERR_INVALID_DATUM`. */
   overwrites(command: CollectionCommand): boolean
+  /** Returns what keeps a caller's command from being sent now, however much memory there is. `name` is the collection's. */
+  obstacleTo(command: CollectionCommand, name: string): Obstacle | undefined
   /** The timers and leases. Undefined for a kind that has none. */
   readonly time: Timekeeper | undefined
   /**

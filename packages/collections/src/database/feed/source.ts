@@ -66,7 +66,8 @@ export class DatabaseFeeds implements FeedSource, StateTap, Feeds {
   admit(bytes: Uint8Array, needsRoom: boolean): void {
     // Decoding throws for a command of a later release, which would stop every member.
     const command = (this.#replica.machine as DatabaseMachine).codecs.command.decode(bytes)
-    if (needsRoom && this.isFull) this.#replica.group.leadership.onFirstSend?.(command)
+    const { leadership } = this.#replica.group
+    if (needsRoom && leadership.checksSends?.() === true) leadership.onFirstSend?.(command)
   }
 
   beforeReplies(): Promise<void> | undefined {

@@ -7,7 +7,8 @@ import type { Retention, WorkLoop } from '../../types/retention.ts'
 export interface TopicOptions extends CollectionOptions {
   /**
    * How much of the topic to keep. If nodes disagree on a limit, that of the last node that appended applies. An omitted
-   * limit stays as it is. A new topic has `{ bytes: 64 MiB }`.
+   * limit stays as it is. A new topic keeps 64 MiB, and refuses appends while a cursor is over 48 MiB behind. A limit that is set
+   * here does not wait for cursors.
    */
   retention?: Retention
 }
@@ -63,7 +64,8 @@ export interface TopicReader<T> extends Collection<readonly T[], Change> {
 export interface TopicWriter<T, Input = never> extends TopicReader<T> {
   /**
    * Appends an entry, and returns its position. If the topic still keeps an entry with the same `id` (1 to 1 024
-   * characters), it appends nothing and returns that entry's position.
+   * characters), it appends nothing and returns that entry's position. Without `retention.bytes`, it rejects with `ERR_FULL` while a
+   * cursor is over 48 MiB behind.
    */
   append(value: T | Input, options?: CallOptions & { id?: string }): Write<number>
   /**

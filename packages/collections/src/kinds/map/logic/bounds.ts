@@ -6,6 +6,8 @@ import type { RecordTree } from './record-tree.ts'
 /** `Infinity` stands for no limit. */
 export type MapLimits = readonly [entries: number, bytes: number]
 export const UNLIMITED: MapLimits = [Infinity, Infinity]
+/** The `maxBytes` of a Map that evicts nothing, because its writers keep it small. It counts as a small Map in `MemoryBudget.roomOf`. */
+export const SELF_LIMITED: number = Number.MAX_SAFE_INTEGER
 
 /** What an entry and its `ttl` count towards `maxBytes`, besides the record. Members must agree, so these never change. */
 export const CHARGED_BYTES = { entry: 200, ttl: 240 } as const

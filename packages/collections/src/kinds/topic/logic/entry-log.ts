@@ -14,6 +14,8 @@ const ENTRY_BYTES = 32
 class Chunk {
   /** Position of the chunk's first entry. */
   readonly first: number
+  /** Size of all values that the log had taken before this chunk, including those that it has removed. */
+  readonly bytesBefore: number
   /** The encoded values, back to back. */
   data: Uint8Array
   /** For each entry, the offset in `data` at which its value starts, followed by the end of the last value. */
@@ -24,8 +26,9 @@ class Chunk {
   /** The times of the entries that have one, by index, in ms since the epoch. */
   readonly times: number[] = []
 
-  constructor(first: number, bytes: number) {
+  constructor(first: number, bytesBefore: number, bytes: number) {
     this.first = first
+    this.bytesBefore = bytesBefore
     this.data = Buffer.allocUnsafeSlow(bytes)
   }
 
@@ -60,6 +63,8 @@ export class EntryLog {
   #start: number
   #end: number
   #bytes = 0
+  /** Size of all values that the log has taken, including those that it has removed. */
+  #pushedBytes = 0
   #chunks = new Sequence<Chunk>()
   /** The position of each entry that has an id. */
   #positions = new SortedTree<number>()
@@ -100,6 +105,7 @@ export class EntryLog {
     const clone = new EntryLog(this.#start)
     clone.#end = this.#end
     clone.#bytes = this.#bytes
+    clone.#pushedBytes = this.#pushedBytes
     clone.#chunks = this.#chunks
     clone.#positions = this.#positions.clone()
     return clone
@@ -122,6 +128,7 @@ export class EntryLog {
     if (time !== undefined) tail.times[tail.stamps.length] = time
     tail.stamps.push(stamp)
     this.#bytes += length
+    this.#pushedBytes += length
     this.#end++
   }
 
@@ -141,6 +148,12 @@ export class EntryLog {
   valueAt(position: number): Uint8Array {
     const chunk = this.#chunkOf(position)
     return chunk.valueAt(position - chunk.first)
+  }
+
+  /** Returns the size of the encoded values from `position` to the end. */
+  bytesFrom(position: number): number {
+    const { first, bytesBefore, offsets } = this.#chunkOf(position)
+    return this.#pushedBytes - bytesBefore - (offsets[position - first] as number)
   }
 
   idAt(position: number): string | undefined {
@@ -195,12 +208,13 @@ export class EntryLog {
     }
     this.#chunks = packed.#chunks
     this.#tail = packed.#tail
+    this.#pushedBytes = packed.#pushedBytes
     this.#found = undefined
   }
 
   #addChunk(bytes: number): Chunk {
     this.#tail?.shrink()
-    this.#tail = new Chunk(this.#end, Math.max(bytes, CHUNK_BYTES.min, Math.min(CHUNK_BYTES.max, this.#bytes)))
+    this.#tail = new Chunk(this.#end, this.#pushedBytes, Math.max(bytes, CHUNK_BYTES.min, Math.min(CHUNK_BYTES.max, this.#bytes)))
     this.#chunks = this.#chunks.insert(this.#chunks.length, this.#tail)
     return this.#tail
   }
