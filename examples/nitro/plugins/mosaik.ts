@@ -8,6 +8,8 @@ export default defineNitroPlugin((nitro) => {
   const storage = useStorage()
   // In development, Nitro has mounted a directory here. With `false`, it is unmounted at once.
   void storage.unmount('cache', false)
-  storage.mount('cache', unstorageDriver(network.then((node) => node.database('shop'))))
+  // With `maxBytes`, the oldest entries make room for new ones.
+  const db = network.then((node) => node.database('shop'))
+  storage.mount('cache', unstorageDriver(db, { maxBytes: 16 * 2 ** 20 }))
   nitro.hooks.hook('close', async () => await (await network).close())
 })

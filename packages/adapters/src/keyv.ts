@@ -10,7 +10,7 @@
  * @module
  */
 import { EventEmitter } from 'node:events'
-import { type CacheOptions, openCache, type StoreMap, type StoreSource, type StoreView, writeAll } from './shared/store-map.ts'
+import { type CacheOptions, openCache, type StoreMap, type StoreSource, type StoreView } from './shared/store-map.ts'
 
 export type { CacheOptions }
 
@@ -28,6 +28,12 @@ export interface KeyvStore extends EventEmitter {
 /** Creates a bounded cache that every replica holds. The default `name` is `keyv`. Throws `ERR_INVALID_OPTION`. */
 export function keyvStore(source: StoreSource, options?: CacheOptions): KeyvStore {
   return new MosaikKeyvStore(source, options)
+}
+
+interface KeyvEntry {
+  readonly key: string
+  readonly value: unknown
+  readonly ttl?: number | undefined
 }
 
 const KIND = {
@@ -74,12 +80,12 @@ class MosaikKeyvStore extends EventEmitter implements KeyvStore {
   }
 
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
-    await (await this.#opened).set(this.#prefix + key, value, ttl ? Number(ttl) : undefined)
-    return true
+    return await this.#set(await this.#opened, { key, value, ttl })
   }
 
-  setMany(entries: readonly { key: string; value: unknown; ttl?: number }[]): Promise<boolean[]> {
-    return writeAll(entries, ({ key, value, ttl }) => this.set(key, value, ttl))
+  async setMany(entries: readonly KeyvEntry[]): Promise<boolean[]> {
+    const keyOf = ({ key }: KeyvEntry): string => this.#prefix + key
+    return await (await this.#opened).writeAll(entries, keyOf, (store, entry) => this.#set(store, entry))
   }
 
   async delete(key: string): Promise<boolean> {
@@ -87,7 +93,8 @@ class MosaikKeyvStore extends EventEmitter implements KeyvStore {
   }
 
   async deleteMany(keys: readonly string[]): Promise<boolean | boolean[]> {
-    const results = await writeAll(keys, (key) => this.delete(key))
+    const keyOf = (key: string): string => this.#prefix + key
+    const results = await (await this.#opened).writeAll(keys, keyOf, (store, key) => store.remove(keyOf(key)))
     // Keyv 6 wants a result for each key, and repeats a single one. Keyv 5 wants one, and puts its namespace before the keys.
     const isOne = new Set(results).size < 2 || keys.every((key) => key.startsWith(`${this.namespace}:`))
     return isOne ? results.includes(true) : results
@@ -100,6 +107,11 @@ class MosaikKeyvStore extends EventEmitter implements KeyvStore {
   async *iterator(): AsyncGenerator<[string, unknown], void> {
     const prefix = this.#prefix
     for await (const [key, value] of (await this.#opened).entries(prefix)) yield [key.slice(prefix.length), value]
+  }
+
+  async #set(store: StoreMap<unknown>, { key, value, ttl }: KeyvEntry): Promise<boolean> {
+    await store.set(this.#prefix + key, value, ttl ? Number(ttl) : undefined)
+    return true
   }
 
   async #read(keys: readonly string[]): Promise<StoreView<unknown>> {

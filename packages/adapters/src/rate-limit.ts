@@ -11,7 +11,7 @@
  */
 import { check, warnOnce } from '@mosaik/core/internal'
 import { fromText, logIfFails, type StoreSource } from './shared/store-map.ts'
-import { type FixedWindows, type Hits, openWindows, type RateLimitOptions } from './shared/windows.ts'
+import { type FixedWindows, type Hits, openWindows, type RateLimitOptions, withMargin } from './shared/windows.ts'
 
 export type { RateLimitOptions }
 
@@ -71,15 +71,20 @@ export function rateLimitStore(source: StoreSource, options?: ExpressRateLimitOp
   const prefix = check.text('prefix', options?.prefix ?? 'rl:', { min: 0 })
   const opened = openWindows({ factory: 'rateLimitStore', optionNames: ['prefix'], instead: {} }, source, options)
   let [window, max]: [unknown, number] = [DEFAULT_WINDOW_MS, Infinity]
-  const infoOf = ({ store }: FixedWindows, { count, ttl = 0 }: Hits) =>
+  /** The count up to which no request is refused. It is 0 if the limit is a function. */
+  let admitted = 0
+  const infoOf = ({ store }: FixedWindows, hits: Hits) => {
+    const { count, ttl = 0 } = withMargin(hits, admitted)
     // oxlint-disable-next-line no-restricted-globals -- the time comes from the node's clock
-    ({ totalHits: count, resetTime: new Date(store.endpoint.clock.now() + ttl) })
+    return { totalHits: count, resetTime: new Date(store.endpoint.clock.now() + ttl) }
+  }
   const reset = (work: (windows: FixedWindows) => Promise<void>) => logIfFails('the reset of a rate limit', opened().then(work))
   return {
     prefix: `${options?.name ?? ''}:${options?.prefix ?? ''}`, // the library tells its limiters apart by this
     init({ windowMs, limit, handler }) {
       const count = fromText(limit)
       window = windowMs
+      admitted = typeof count === 'number' ? count : 0
       // express-slow-down sets a limit of 0 and refuses nothing, so it needs the count of all hits.
       max = typeof count === 'number' && count > 0 && onlyRefuses(handler) ? count : Infinity
     },
@@ -136,9 +141,10 @@ function limitOf({ timeWindow, max, ban }: FastifySettings, third: number, fourt
 /** Returns the class for the option `store` of @fastify/rate-limit. Throws `ERR_INVALID_OPTION`. */
 export function fastifyRateLimitStore(source: StoreSource, options?: RateLimitOptions): new (settings: object) => FastifyRateLimitStore {
   const opened = openWindows({ factory: 'fastifyRateLimitStore', optionNames: [], instead: { nameSpace: 'name' } }, source, options)
-  const run = (done: Counted, work: (windows: FixedWindows) => Promise<Hits | undefined>): void =>
+  const run = (done: Counted, max: unknown, work: (windows: FixedWindows) => Promise<Hits | undefined>): void =>
     void opened()
       .then(work)
+      .then((hits) => hits && withMargin(hits, Number(max)))
       .then((hits) => done(null, { current: hits?.count ?? 0, ttl: hits?.ttl ?? 0 }), done)
 
   return class MosaikRateLimitStore implements FastifyRateLimitStore {
@@ -152,23 +158,23 @@ export function fastifyRateLimitStore(source: StoreSource, options?: RateLimitOp
 
     incr(key: string, done: Counted, third: number, fourth?: number): void {
       const [window, max] = limitOf(this.#settings, third, fourth)
-      run(done, async (windows) => {
+      run(done, max, async (windows) => {
         const [at, ms] = [this.#prefix + key, windowOf(windows, 'timeWindow', window)]
         const isRefunded = !options?.batch && windows.store.get(at) === 0
         const hits = await countHit(windows, at, ms, () => this.#count(windows, at, ms, max))
         if (!isRefunded || hits.count !== 1) return hits
         // As in the plugin's Redis store, a new window begins once all hits have been refunded.
-        await windows.store.expire(at, ms)
+        await windows.expire(at, ms)
         return { count: 1, ttl: ms }
       })
     }
 
     decr(key: string, done: Counted, ms: number): void {
-      run(done, (windows) => windows.refund(this.#prefix + key, windowOf(windows, 'timeWindow', ms)))
+      run(done, Infinity, (windows) => windows.refund(this.#prefix + key, windowOf(windows, 'timeWindow', ms)))
     }
 
     read(key: string, done: Counted): void {
-      run(done, (windows) => windows.get(this.#prefix + key))
+      run(done, this.#settings.max, (windows) => windows.get(this.#prefix + key))
     }
 
     child(settings: FastifySettings): FastifyRateLimitStore {
@@ -182,8 +188,7 @@ export function fastifyRateLimitStore(source: StoreSource, options?: RateLimitOp
       // With these options, each refused request extends the window for all replicas.
       const hits = await windows.add(key, 1, ms)
       if (!(hits.count > max)) return hits
-      await windows.store.expire(key, continueExceeding ? ms : ms * 2 ** (hits.count - max - 1))
-      return { count: hits.count, ttl: windows.store.ttlOf(key) }
+      return { count: hits.count, ttl: await windows.expire(key, continueExceeding ? ms : ms * 2 ** (hits.count - max - 1)) }
     }
   }
 }

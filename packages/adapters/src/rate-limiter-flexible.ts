@@ -14,7 +14,7 @@ import { check } from '@mosaik/core/internal'
 import flexible, { type IRateLimiterStoreOptions, type RateLimiterRes, type RateLimiterStoreAbstract } from 'rate-limiter-flexible'
 import { checkLibrary } from './shared/library-version.ts'
 import { fromText, type StoreSource } from './shared/store-map.ts'
-import { type FixedWindows, type Hits, openWindows, type RateLimitOptions } from './shared/windows.ts'
+import { type FixedWindows, type Hits, LATE_MS, openWindows, type RateLimitOptions, withMargin } from './shared/windows.ts'
 
 /** The library's options, and those of the store. */
 export interface RateLimiterMosaikOptions extends IRateLimiterStoreOptions, RateLimitOptions {
@@ -75,7 +75,8 @@ export class RateLimiterMosaik extends StoreAbstract {
   ): Promise<Hits> {
     const points = check.number('points', fromText(given))
     const windows = await this.#opened()
-    if (isForced) return await windows.set(`${key}`, points, ms)
+    // The library reports the duration of a block itself, so the margin is taken from the block.
+    if (isForced) return await windows.set(`${key}`, points, points > this.points && ms > LATE_MS ? ms - LATE_MS : ms)
     const limit = options?.writtenUpTo
     return await (limit === undefined ? windows.add(`${key}`, points, ms) : windows.hit(`${key}`, points, ms, limit))
   }
@@ -89,7 +90,8 @@ export class RateLimiterMosaik extends StoreAbstract {
     return await (await this.#opened()).remove(`${key}`)
   }
 
-  protected _getRateLimiterRes(_key: string, changed: number, { count, ttl = -1 }: Hits): RateLimiterRes {
+  protected _getRateLimiterRes(_key: string, changed: number, hits: Hits): RateLimiterRes {
+    const { count, ttl = -1 } = withMargin(hits, this.points)
     return new flexible.RateLimiterRes(Math.max(this.points - count, 0), ttl, count, count === changed)
   }
 }

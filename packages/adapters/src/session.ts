@@ -23,6 +23,7 @@ import {
   type StoreMap,
   type AdapterOptions,
   type StoreSource,
+  type StoreView,
 } from './shared/store-map.ts'
 
 export type { AdapterOptions, StoreSource }
@@ -107,6 +108,31 @@ async function loadExpressStore(): Promise<SessionStore> {
   }
 }
 
+/** A session of express-session knows its request, and Express gives that its response. */
+interface ExpressSession {
+  readonly req?: { readonly res?: HttpResponse }
+}
+
+interface HttpResponse {
+  readonly writableEnded: boolean
+  readonly socket: { cork(): void; uncork(): void } | null
+}
+
+/**
+ * Holds a response back until its session is saved. express-session sends the headers while it saves, and a browser follows a redirect
+ * as soon as it has them. This corks the socket, because on Node 24, `end` of a corked response can overtake the chunks before it.
+ */
+function corkUntil(response: HttpResponse | undefined, saved: Promise<unknown>): void {
+  if (response?.writableEnded !== false) return
+  const { socket } = response
+  // `end` uncorks the socket, which may then serve the next request.
+  const uncork = (): void => {
+    if (!response.writableEnded) socket?.uncork()
+  }
+  socket?.cork()
+  saved.then(uncork, uncork)
+}
+
 /** Sessions are stored as JSON, because a cookie has its expiry only in its `toJSON`. */
 class MosaikSessionStore extends EventEmitter implements SessionStore {
   /** express-session adds this method. */
@@ -135,22 +161,29 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
 
   get(id: string, done?: Done<unknown>): Promise<unknown> {
     return this.#run(done, async (store) => {
+      const text = (await store.read([id])).get(id)
       if (this.generate !== undefined && expressStore === undefined) await loadExpressStore()
-      return JSON.parse((await store.read([id])).get(id) ?? 'null') as unknown
+      return JSON.parse(text ?? 'null') as unknown
     })
   }
 
   set(id: string, session: object, done?: Done): Promise<void> {
-    return this.#run(done, (store) => store.set(id, JSON.stringify(session), this.#lifetimeOf(store, session)))
+    const saved = this.#run(done, (store) => store.set(id, JSON.stringify(session), this.#lifetimeOf(store, session)))
+    corkUntil((session as ExpressSession | undefined)?.req?.res, saved)
+    return saved
   }
 
   touch(id: string, session: object, done?: Done): Promise<void> {
     return this.#run(done, async (store) => {
       if (!this.#touches) return
-      // A copy is recent enough, and with a `touchAfter` of 0 the time left does not matter.
-      const view = store.hasCopy || this.#touchAfter === 0 ? store : await store.read([id])
-      const [ttl, left = Infinity] = [this.#ttlOf(store, session), view.ttlOf(id)]
-      if (this.#needsRenewal(ttl, left)) await store.expire(id, ttl + this.#marginOf(ttl))
+      const ttl = this.#ttlOf(store, session)
+      if (ttl === 0) return await store.delete(id)
+      const renew = (isNeeded?: Promise<boolean>): Promise<void> => store.expire(id, ttl + this.#marginOf(ttl), isNeeded)
+      const isNeededIn = (view: StoreView<string>): boolean => this.#needsRenewal(ttl, view.ttlOf(id) ?? Infinity)
+      // The time left is unknown during a write, and does not matter with a `touchAfter` of 0. Otherwise a copy is recent enough.
+      if (this.#touchAfter === 0 || store.isWriting(id)) await renew()
+      else if (!store.hasCopy) await renew(store.read([id]).then(isNeededIn))
+      else if (isNeededIn(store)) await renew()
     })
   }
 
@@ -164,7 +197,7 @@ class MosaikSessionStore extends EventEmitter implements SessionStore {
         if (ttl === 0) tx.remove(key)
         else tx.insert(key, text, lasting(ttl))
       }
-      await store.write(id, (key) => store.map.transaction((tx) => save(tx, key), store.call))
+      await store.transact(id, save)
     })
   }
 

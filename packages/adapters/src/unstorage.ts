@@ -14,7 +14,7 @@ import { callUser, check } from '@mosaik/core/internal'
 import type { Driver, WatchCallback } from 'unstorage'
 import { checkLibrary } from './shared/library-version.ts'
 import { KEEP_MARK } from './shared/store-limits.ts'
-import { type CacheOptions, fromText, openCache, type StoreSource, writeAll } from './shared/store-map.ts'
+import { type CacheOptions, fromText, openCache, type StoreMap, type StoreSource } from './shared/store-map.ts'
 
 /** The default `name` is `unstorage`. */
 export interface UnstorageOptions extends CacheOptions {
@@ -22,20 +22,27 @@ export interface UnstorageOptions extends CacheOptions {
   ttl?: number
 }
 
-const KIND = { factory: 'unstorageDriver', name: 'unstorage', optionNames: ['reads', 'ttl'], instead: { base: 'name' } }
+const KIND = {
+  factory: 'unstorageDriver',
+  name: 'unstorage',
+  refusesAtDefault: true,
+  optionNames: ['reads', 'ttl'],
+  instead: { base: 'name' },
+}
 
-/** Creates a driver for a bounded cache that every replica holds. Throws `ERR_INVALID_OPTION`. */
+/** Creates a driver for data that every replica holds. It evicts nothing without `maxBytes` or `maxEntries`. Throws `ERR_INVALID_OPTION`. */
 export function unstorageDriver(source: StoreSource, options?: UnstorageOptions): Driver {
   checkLibrary('unstorage')
   const defaultTtl = check.number<number>('ttl', fromText(options?.ttl ?? undefined), { min: 0, default: 0 })
   const opened = openCache(source, KIND, options)
   const read = async (keys: readonly string[]) => await (await opened).read(keys)
   const watches = new Set<AbortController>()
-  const set = async (key: string, value: unknown, given?: { ttl?: number }): Promise<void> => {
+  const setIn = async (store: StoreMap<unknown>, key: string, value: unknown, given?: { ttl?: number }): Promise<void> => {
     const seconds = fromText(given?.ttl ?? defaultTtl) || undefined
     if (seconds !== Infinity) check.number('ttl', seconds, { default: undefined })
-    await (await opened).set(key, value, seconds && 1_000 * seconds)
+    await store.set(key, value, seconds && 1_000 * seconds)
   }
+  const set = async (key: string, value: unknown, given?: { ttl?: number }): Promise<void> => await setIn(await opened, key, value, given)
   return {
     name: 'mosaik',
     options,
@@ -52,7 +59,15 @@ export function unstorageDriver(source: StoreSource, options?: UnstorageOptions)
     getKeys: async (base) => await (await opened).keys(base),
     setItem: set,
     setItemRaw: set,
-    setItems: async (items, common) => void (await writeAll(items, (item) => set(item.key, item.value, { ...common, ...item.options }))),
+    setItems: async (items, common) => {
+      await (
+        await opened
+      ).writeAll(
+        items,
+        ({ key }) => key,
+        (store, item) => setIn(store, item.key, item.value, { ...common, ...item.options }),
+      )
+    },
     removeItem: async (key) => (await opened).delete(key),
     clear: async (base) => await (await opened).clear(base),
     watch: async (report) => {

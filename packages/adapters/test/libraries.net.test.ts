@@ -106,7 +106,7 @@ describe('a session follows its user from replica to replica', () => {
 })
 
 describe('a rate limit counts the requests to all replicas', () => {
-  const refused = expect.stringMatching(/^429 for (5\d\d|600) s/)
+  const refused = expect.stringMatching(/^429 for (5\d\d|60[01]) s/)
 
   it('in Express, where a flood of refused requests gives no hit back', async () => {
     const get = await browserOf((db) => {
@@ -137,7 +137,7 @@ describe('a rate limit counts the requests to all replicas', () => {
       app.get('/a', () => 'ok').get('/b', { config: { rateLimit: { max: 1, exponentialBackoff: true } } }, () => 'ok')
       return (await app.ready()).server
     })
-    expect(await visit(get, 'a a a b b b')).toEqual(['ok', 'ok', refused, 'ok', refused, expect.stringMatching(/for (11\d\d|1200) s/)])
+    expect(await visit(get, 'a a a b b b')).toEqual(['ok', 'ok', refused, 'ok', refused, expect.stringMatching(/for (11\d\d|120[01]) s/)])
   })
 })
 

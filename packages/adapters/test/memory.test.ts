@@ -15,7 +15,7 @@ const SHARED = expect.stringMatching(/shares the Map \w+ with a store whose entr
 
 describe('a store never evicts what another must keep', () => {
   it.each([
-    ['the default, in a database', {}, (node) => node.database('app')],
+    ['a limit of bytes, in a database', { maxBytes: MIB / 2 }, (node) => node.database('app')],
     ['a given limit, in a standalone Map', { maxEntries: 5, maxBytes: 50_000 }, (node) => node.collections],
   ])('under %s, even when that store has stopped', { tags: ['slow'] }, (_, limits, sourceOf) =>
     onService({ replicas: 3, memoryLimit: '2MiB' }, async ({ nodes, logged }) => {

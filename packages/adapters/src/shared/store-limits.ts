@@ -1,6 +1,8 @@
 import type { MapWriter } from '@mosaik/collections'
 import { type Clock, type Logger, MosaikError } from '@mosaik/core'
 import { warnOnce } from '@mosaik/core/internal'
+import { type Access, type Addition, KeptSize } from './kept-size.ts'
+import { DEFAULT_MAX_BYTES, defaultSizeIn, type Limiter, ROOM_MS, StoreRoom } from './store-room.ts'
 
 /**
  * The key with which a store marks a Map whose entries must stay. As an entry, the mark reaches every process and outlasts
@@ -8,24 +10,17 @@ import { warnOnce } from '@mosaik/core/internal'
  */
 export const KEEP_MARK = 'mosaik-keeps-entries$'
 
-const DEFAULT_MAX_BYTES = 32 * 2 ** 20
-/** The least `maxBytes` of a Map. */
-const MIN_BYTES = 512
-/** Share of the node's memory limit below which all default limits together stay. */
-const POOL_SHARE = 1 / 2
 /** Share of the node's memory limit from which a cache that may not evict refuses new keys. */
 const REFUSING_SHARE = 3 / 4
-/** Time after which a client's write asks the replica for its room again, ms. */
-const ROOM_MS = 100
 
 type AnyMap = MapWriter<string, unknown>
-type Limiter = ReturnType<NonNullable<AnyMap['takeLimits']>>
-export type Access<V> = ReturnType<NonNullable<MapWriter<string, V>['storeAccess']>>
 type Limits = readonly [entries: number, bytes: number]
 
 /** What a store does about the size of its Map, around each write that may add to it. */
 export interface SizePolicy {
-  write<R>(key: string, send: () => Promise<R>): Promise<R>
+  /** Called before `write`. It may throw `ERR_FULL`, or return a promise for which the write must wait. */
+  admit?(addition: Addition): Promise<void> | undefined
+  write<R>(send: () => Promise<R>, addition?: Addition): Promise<R>
 }
 
 /** Marks the Map, so that no store limits it. The definition of `map` lifts the limits that it has. */
@@ -37,7 +32,7 @@ export function keepEntries(map: AnyMap, access: Access<unknown>): SizePolicy {
   access.follow(KEEP_MARK)
   mark()
   return {
-    write(_key, send) {
+    write(send) {
       if (!access.has(KEEP_MARK)) mark()
       return send()
     },
@@ -50,6 +45,8 @@ export interface BoundedStore {
   readonly maxEntries: number | undefined
   /** Undefined leaves the Map's limit as it is. */
   readonly maxBytes: number | 'default' | undefined
+  /** Whether the store refuses writes at its default size, instead of evicting. */
+  readonly refuses: boolean
   /** Whether the Map's name alone shows that another store keeps its entries there. */
   readonly isReserved: boolean
   readonly logger: Logger
@@ -62,73 +59,74 @@ export class StoreLimits implements SizePolicy {
   readonly #access: Access<unknown>
   readonly #store: BoundedStore
   readonly #limiter: Limiter
+  readonly #room: StoreRoom
+  readonly #keptSize: KeptSize | undefined
   #sending: Promise<unknown> | undefined
-  /** On a client: the last room of its replica, the pending request for it, and the monotonic time of the last request. */
-  #fetchedRoom: ReturnType<Limiter['room']>
-  #fetching: Promise<unknown> | undefined
-  #fetchedAt = -Infinity
 
   constructor(map: AnyMap, access: Access<unknown>, store: BoundedStore) {
     this.#access = access
     this.#store = store
     this.#limiter = (map as Required<AnyMap>).takeLimits()
+    this.#room = new StoreRoom(this.#limiter, store.clock, () => store.call())
+    if (store.refuses) this.#keptSize = new KeptSize(access, this.#limiter, this.#room, { ...store, isOnline: () => map.isOnline })
     access.follow(KEEP_MARK)
-    // An idle cache may hold more than the replicas allow it.
+    // An idle cache may hold more than the replicas allow it, and another store may have left a limit that evicts.
     if (store.maxBytes === 'default')
       map.when.online().then(
-        () => this.#shrink(),
+        () => this.#adjust(),
         () => {},
       )
   }
 
-  async write<R>(key: string, send: () => Promise<R>): Promise<R> {
-    const { factory, name } = this.#store
-    const access = this.#access
+  admit(addition: Addition): Promise<void> | undefined {
+    if (!this.#isShared) return this.#keptSize?.admit(addition)
+    void this.#room.fetch(ROOM_MS)
+    return (this.#room.value?.usedShare ?? 0) < REFUSING_SHARE ? undefined : this.#refuseIfNew(addition.key)
+  }
+
+  async write<R>(send: () => Promise<R>, addition?: Addition): Promise<R> {
     try {
-      const fetching = this.#fetchRoom(ROOM_MS)
-      const isRefusing = this.#isShared && (this.#room?.usedShare ?? 0) >= REFUSING_SHARE
-      if (isRefusing && !(access.hasCopy ? access.has(key) : (await access.fetch([key], this.#store.call()))[0]))
-        throw new MosaikError(
-          'ERR_FULL',
-          `${factory} may not evict from the Map ${name}, and leaves the last quarter of memoryLimit to other data; give this store another name`,
-        )
-      const result = await send()
+      const fetching = this.#room.fetch(ROOM_MS)
+      const result = await this.#released(send, addition)
       if (fetching !== undefined) await fetching
       if (this.#sending !== undefined) await this.#sending
       const wanted = this.#wanted()
       if (wanted !== undefined) await this.#send(wanted)
       return result
     } catch (error) {
-      if (MosaikError.is(error, 'ERR_FULL')) void this.#shrink()
+      if (MosaikError.is(error, 'ERR_FULL')) void this.#adjust()
       throw error
     }
+  }
+
+  async #released<R>(send: () => Promise<R>, addition: Addition | undefined): Promise<R> {
+    try {
+      return await send()
+    } finally {
+      if (addition !== undefined) this.#keptSize?.release(addition)
+    }
+  }
+
+  async #refuseIfNew(key: string): Promise<void> {
+    const { factory, name } = this.#store
+    const access = this.#access
+    if (access.hasCopy ? access.has(key) : (await access.fetch([key], this.#store.call()))[0]) return
+    throw new MosaikError(
+      'ERR_FULL',
+      `${factory} may not evict from the Map ${name}, and leaves the last quarter of memoryLimit to other data; give this store another name`,
+    )
   }
 
   get #isShared(): boolean {
     return this.#store.isReserved || this.#access.has(KEEP_MARK)
   }
 
-  get #room(): ReturnType<Limiter['room']> {
-    return this.#limiter.room(DEFAULT_MAX_BYTES) ?? this.#fetchedRoom
-  }
-
-  /** On a client, asks for the room unless it has done so within `ms`. After a failure, the last room stays. */
-  #fetchRoom(ms: number): Promise<unknown> | undefined {
-    const { fetchRoom } = this.#limiter
-    if (fetchRoom === undefined || this.#fetching !== undefined) return this.#fetching
-    const now = this.#store.clock.monotonic()
-    if (now - this.#fetchedAt < ms) return undefined
-    this.#fetchedAt = now
-    const settle = (room: ReturnType<Limiter['room']>): void => void ([this.#fetchedRoom, this.#fetching] = [room, undefined])
-    return (this.#fetching = fetchRoom(DEFAULT_MAX_BYTES, this.#store.call()).then(settle, () => settle(this.#fetchedRoom)))
-  }
-
-  /** Only lowers a limit that the Map has, which needs no knowledge of the latest marks. */
-  async #shrink(): Promise<void> {
-    const fetching = this.#fetchRoom(0)
+  /** Only lowers a limit that the Map has, or makes it `selfLimited`. That needs no knowledge of the latest marks. */
+  async #adjust(): Promise<void> {
+    const fetching = this.#room.fetch(0)
     if (fetching !== undefined) await fetching
     const [wanted, [, bytes]] = [this.#wanted(), this.#limiter.current()]
-    if (wanted !== undefined && bytes < Infinity && wanted[1] < bytes) void this.#send(wanted)
+    if (wanted !== undefined && bytes < Infinity && (wanted[1] < bytes || wanted[1] === this.#limiter.selfLimited)) void this.#send(wanted)
   }
 
   #send(limits: Limits): Promise<unknown> {
@@ -151,23 +149,17 @@ export class StoreLimits implements SizePolicy {
     return wanted[0] === entries && wanted[1] === bytes ? undefined : wanted
   }
 
-  /**
-   * A cache may take half of what the node's other small caches leave of their pool, like a queue in a switch's shared
-   * buffer. Any number of caches thus fits without being counted, and busy ones converge on equal shares.
-   */
   #defaultBytes(current: number): number {
-    const { factory, name, logger } = this.#store
-    const room = this.#room
-    if (room === undefined) return Math.min(current, DEFAULT_MAX_BYTES)
-    const { limit, others } = room
-    const bytes = Math.max(MIN_BYTES, Math.floor((limit * POOL_SHARE - others) / 2))
-    if (bytes >= DEFAULT_MAX_BYTES) return DEFAULT_MAX_BYTES
-    if (bytes < limit / 128)
+    const { factory, name, logger, refuses } = this.#store
+    const room = this.#room.value
+    const bytes = room === undefined ? Math.min(current, DEFAULT_MAX_BYTES) : defaultSizeIn(room)
+    if (room !== undefined && bytes < DEFAULT_MAX_BYTES && bytes < room.limit / 128)
       warnOnce(
         logger,
-        `other caches leave ${factory} less than 1 % of memoryLimit for the Map ${name}, so it evicts early; raise memoryLimit, or give each store a maxBytes`,
+        `other caches leave ${factory} less than 1 % of memoryLimit for the Map ${name}, so it ${refuses ? 'is full' : 'evicts'} early; raise memoryLimit, or give each store a maxBytes`,
       )
+    if (refuses) return this.#limiter.selfLimited
     // Each change is a write.
-    return Math.abs(current - bytes) <= bytes / 8 ? current : bytes
+    return bytes < DEFAULT_MAX_BYTES && Math.abs(current - bytes) <= bytes / 8 ? current : bytes
   }
 }

@@ -1,7 +1,9 @@
-import { type Collections, defineMap, type MapOptions, type MapReader, type MapWriter } from '@mosaik/collections'
+import { type Collections, defineMap, type MapOptions, type MapReader, type MapTransaction, type MapWriter } from '@mosaik/collections'
 import { type Duration, type Endpoint, MosaikError } from '@mosaik/core'
 import { callUser, check, optionNames, warnUnknownOptions } from '@mosaik/core/internal'
-import { type Access, KEEP_MARK, keepEntries, type SizePolicy, StoreLimits } from './store-limits.ts'
+import { CallOrder, type KeyContent, type OrderedWrite } from './call-order.ts'
+import type { Access, Addition } from './kept-size.ts'
+import { KEEP_MARK, keepEntries, type SizePolicy, StoreLimits } from './store-limits.ts'
 import { isThenable } from './thenable.ts'
 
 /** A database, `network.collections`, or a promise of either. */
@@ -17,7 +19,8 @@ export interface AdapterOptions {
   maxEntries?: number
   /**
    * Memory beyond which the oldest writes are evicted. With `Infinity`, no store evicts from this Map. The default is at most
-   * 32 MiB, and keeps all such stores within half of the node's `memoryLimit`. Sessions have no limit by default.
+   * 32 MiB, and keeps all such stores within half of the node's `memoryLimit`. Only Keyv evicts at the default: unstorage
+   * then rejects writes with `ERR_FULL`, and a rate limit counts new keys in each process. Sessions have no limit by default.
    */
   maxBytes?: number
 }
@@ -33,6 +36,8 @@ export interface StoreKind {
   readonly factory: string
   readonly name: string
   readonly isUnbounded?: true
+  /** Whether the store refuses writes at its default size, instead of evicting. */
+  readonly refusesAtDefault?: boolean
   /** Whether every read is strong, so that a client needs no copy. */
   readonly isStrong?: boolean
   readonly optionNames: readonly string[]
@@ -50,6 +55,19 @@ const FIRST_TIMEOUT_MS = 5_000
 const BURST_MS = { step: 64, writes: 256, max: 10_000 }
 /** The longest `ttl` of a Map. */
 const MAX_TTL_MS = 36_500 * 86_400_000
+/** Number of writes of one bulk call that are in flight, so that each meets its timeout. */
+const BULK = 512
+const NOTHING: KeyContent<never> = { value: undefined, ttl: undefined }
+
+/** The order of the calls to each Map, by its source and name. A process's stores with one name share it. */
+const orders = new WeakMap<Collections, Map<string, CallOrder<unknown>>>()
+
+function orderOf<V>(source: Collections, name: string): CallOrder<V> {
+  const byName = orders.get(source) ?? new Map<string, CallOrder<unknown>>()
+  const order = byName.get(name) ?? new CallOrder()
+  orders.set(source, byName.set(name, order))
+  return order as CallOrder<V>
+}
 
 /** Checks the options now, and opens the Map as soon as its source exists. */
 export function openStoreMap<V>(source: StoreSource, kind: StoreKind, options: AdapterOptions | undefined): Promise<StoreMap<V>> {
@@ -82,10 +100,12 @@ export function openStoreMap<V>(source: StoreSource, kind: StoreKind, options: A
           Math.min(BURST_MS.max, BURST_MS.step * Math.floor(pending / BURST_MS.writes)),
     })
     const isReserved = name === SESSIONS && kind.name !== SESSIONS
-    const bounded = { factory: kind.factory, name, maxEntries, maxBytes: bytes, isReserved, logger, clock, call } as const
+    const refuses = kind.refusesAtDefault === true && bytes === 'default'
+    const bounded = { factory: kind.factory, name, maxEntries, maxBytes: bytes, refuses, isReserved, logger, clock, call } as const
     const size = isBounded ? new StoreLimits(map, access, bounded) : keeps ? keepEntries(map, access) : undefined
     const openCopy = (): MapReader<string, V> => (isFetched ? collections.reader(definition) : map)
-    return new StoreMap({ map, access, endpoint, isStrong: kind.isStrong === true, size, call, openCopy })
+    const order = orderOf<V>(collections, name)
+    return new StoreMap({ map, access, endpoint, isStrong: kind.isStrong === true, refuses, size, order, call, openCopy })
   }
   // Without a promise, the Map opens before the caller can await `network.ready()`.
   const opened = isThenable(source) ? Promise.resolve(source).then(open) : Promise.resolve(open(source))
@@ -125,7 +145,9 @@ interface StoreMapInit<V> {
   readonly access: Access<V>
   readonly endpoint: Endpoint
   readonly isStrong: boolean
+  readonly refuses: boolean
   readonly size: SizePolicy | undefined
+  readonly order: CallOrder<V>
   readonly call: (pending: number) => { timeout: number }
   readonly openCopy: () => MapReader<string, V>
 }
@@ -139,7 +161,8 @@ export interface StoreView<V> {
 
 /**
  * A Map that behaves as the libraries expect of Redis: an entry is gone when its time is over, even on a replica that is
- * cut off, and a key may be any text. Its own synchronous reads need a copy.
+ * cut off, a key may be any text, and the calls for a key take effect in their order. Its own synchronous reads need a copy, and
+ * do not wait for writes.
  */
 export class StoreMap<V> implements StoreView<V> {
   /** It is for writes, since it may have been opened without a copy. */
@@ -148,8 +171,9 @@ export class StoreMap<V> implements StoreView<V> {
   readonly #init: StoreMapInit<V>
   readonly #access: Access<V>
   readonly #size: SizePolicy | undefined
+  readonly #order: CallOrder<V>
   #copy: MapReader<string, V> | undefined
-  /** Number of unfinished calls of `write`. */
+  /** Number of unfinished writes that may add an entry. */
   #pending = 0
   readonly #finished = (): void => void this.#pending--
 
@@ -159,6 +183,7 @@ export class StoreMap<V> implements StoreView<V> {
     this.#init = init
     this.#access = init.access
     this.#size = init.size
+    this.#order = init.order
   }
 
   /** False on a client that keeps no copy, or whose copy has not arrived or was dropped. */
@@ -171,13 +196,24 @@ export class StoreMap<V> implements StoreView<V> {
     return this.#init.call(this.#pending)
   }
 
-  /** Every write that may add an entry goes through this method. `send` gets the key as the Map has it. */
-  write<R>(key: string, send: (key: string) => Promise<R>): Promise<R> {
-    const stored = storedKey(key)
-    const written = this.#size === undefined ? send(stored) : this.#size.write(stored, () => send(stored))
-    this.#pending++
-    written.then(this.#finished, this.#finished)
-    return written
+  /** Whether the store refuses writes at its default size, instead of evicting. */
+  get refuses(): boolean {
+    return this.#init.refuses
+  }
+
+  /** Whether this process has an unfinished write that may change the key's value. */
+  isWriting(key: string): boolean {
+    return this.#order.isWriting(storedKey(key))
+  }
+
+  /** Whether the last of those writes is an increment or a transaction. */
+  isChanging(key: string): boolean {
+    return this.#order.isChanging(storedKey(key))
+  }
+
+  /** Returns a promise while this process has an unfinished `set` or deletion of the key. It never rejects. */
+  replacing(key: string): Promise<unknown> | undefined {
+    return this.#order.replacing(storedKey(key))
   }
 
   async current(): Promise<void> {
@@ -192,17 +228,25 @@ export class StoreMap<V> implements StoreView<V> {
     return this.#copy
   }
 
-  /** Resolves with a view of `keys`. Without a copy it fetches them, which is a strong read. */
-  async read(keys: readonly string[]): Promise<StoreView<V>> {
-    if (await this.#isLocal()) return this
-    const fetched = await this.#access.fetch(keys.map(storedKey), this.call)
-    const entries = new Map(keys.map((key, at) => [key, fetched[at]]))
-    const has = (key: string): boolean => entries.get(key) !== undefined && entries.get(key)?.ttl !== 0
-    return { has, get: (key) => (has(key) ? entries.get(key)?.value : undefined), ttlOf: (key) => entries.get(key)?.ttl }
+  /** Resolves with a view of `keys`, after this process's earlier writes to them. Without a copy, it is always a strong read. */
+  async read(keys: readonly string[], isStrong: boolean = this.#init.isStrong): Promise<StoreView<V>> {
+    if (this.hasCopy && !isStrong && !keys.some((key) => this.isWriting(key))) return this
+    const contents = await this.#order.read(keys.map(storedKey), (stored) => this.#contentsOf(stored, isStrong))
+    const byKey = new Map(keys.map((key, at) => [key, contents[at]]))
+    const get = (key: string): V | undefined => byKey.get(key)?.value
+    return { get, has: (key) => get(key) !== undefined, ttlOf: (key) => byKey.get(key)?.ttl }
+  }
+
+  async #contentsOf(keys: readonly string[], isStrong: boolean): Promise<KeyContent<V>[]> {
+    const found = (await this.#isLocal(isStrong))
+      ? keys.map((key) => ({ value: this.#access.get(key), ttl: this.#access.ttlOf(key) }))
+      : await this.#access.fetch(keys, this.call)
+    return found.map((entry) => (entry?.ttl === 0 ? { value: undefined, ttl: 0 } : (entry ?? NOTHING)))
   }
 
   /** Decodes no value. */
   async keys(prefix: string = ''): Promise<string[]> {
+    await this.#order.written(storedKey(prefix))
     if (await this.#isLocal()) return this.localKeys(prefix)
     const keys: string[] = []
     for await (const [key] of this.#scan(prefix, false)) keys.push(key)
@@ -210,6 +254,7 @@ export class StoreMap<V> implements StoreView<V> {
   }
 
   async *entries(prefix: string = ''): AsyncGenerator<[string, V], void> {
+    await this.#order.written(storedKey(prefix))
     if (!(await this.#isLocal())) return yield* this.#scan(prefix, true)
     for (const key of this.localKeys(prefix)) {
       this.#access.assertCopy()
@@ -234,8 +279,8 @@ export class StoreMap<V> implements StoreView<V> {
   }
 
   /** Resolves with whether the copy can serve a read now. */
-  async #isLocal(): Promise<boolean> {
-    if (this.hasCopy && this.#init.isStrong) await this.current()
+  async #isLocal(isStrong: boolean = this.#init.isStrong): Promise<boolean> {
+    if (this.hasCopy && isStrong) await this.current()
     return this.hasCopy
   }
 
@@ -245,36 +290,99 @@ export class StoreMap<V> implements StoreView<V> {
   }
 
   /** A `ttl` of 0 or less removes the entry. */
-  async set(key: string, value: V, ttl: number | undefined): Promise<void> {
-    const stored = typeof value === 'string' ? (value.toWellFormed() as V) : value
-    if (ttl !== undefined && ttl <= 0) await this.delete(key)
-    else await this.write(key, (at) => this.map.set(at, stored, { ...lasting(ttl), ...this.call }))
+  async set(key: string, given: V, ttl: number | undefined): Promise<void> {
+    if (ttl !== undefined && ttl <= 0) return await this.delete(key)
+    const value = typeof given === 'string' ? (given.toWellFormed() as V) : given
+    const send = (at: string): Promise<unknown> => this.map.set(at, value, { ...lasting(ttl), ...this.call })
+    await this.#add(key, { value, ttl }, 'replace', send, () => ({ value, ttl }))
   }
 
-  async expire(key: string, ttl: number): Promise<void> {
-    await (ttl <= 0 ? this.delete(key) : this.map.expire(storedKey(key), lasting(ttl).ttl as number, this.call))
+  /** Resolves with the new count. Only a new entry gets the `ttl`. */
+  async increment(this: StoreMap<number>, key: string, by: number, ttl: number | undefined): Promise<number> {
+    const send = (at: string): Promise<{ result: number }> => this.map.increment(at, by, { ...lasting(ttl), ...this.call })
+    const left = ({ result }: { result: number }): KeyContent<number> => ({ value: result, ttl: this.ttlOf(key) })
+    return (await this.#add(key, { value: by, ttl }, 'change', send, left)).result
+  }
+
+  /** Runs a transaction on one key. `body` gets the key as the Map has it. If a later write replaces the value first, it stands for both. */
+  async transact(key: string, body: (tx: MapTransaction<string, V>, key: string) => void): Promise<void> {
+    const stored = storedKey(key)
+    await this.#order.transact(stored, async (replacement) => {
+      const run = (tx: MapTransaction<string, V>): boolean => {
+        if (replacement() !== undefined) return false
+        body(tx, stored)
+        return true
+      }
+      const { result: hasRun } = await this.#sized(() => this.map.transaction(run, this.call))
+      if (!hasRun) await replacement()
+    })
+  }
+
+  /** Sets the lifetime, unless `isNeeded` resolves with false. Later writes of the key wait for that promise. `ttl` must be positive. */
+  async expire(key: string, ttl: number, isNeeded?: Promise<boolean>): Promise<void> {
+    const stored = storedKey(key)
+    let mustSend = true
+    const after = isNeeded?.then((is) => (mustSend = is))
+    const send = async (): Promise<unknown> => mustSend && (await this.map.expire(stored, lasting(ttl).ttl as number, this.call))
+    await this.#order.write(stored, { effect: 'renew', after, send })
   }
 
   async delete(key: string): Promise<void> {
-    await this.map.delete(storedKey(key), this.call)
+    const stored = storedKey(key)
+    await this.#order.write(
+      stored,
+      removal(() => this.map.delete(stored, this.call)),
+    )
   }
 
   /** Like `delete`, but resolves with whether the key existed. */
   async remove(key: string): Promise<boolean> {
-    return (await this.map.removeMany([storedKey(key)], this.call)).result > 0
+    const stored = storedKey(key)
+    const write = removal(() => this.map.removeMany([stored], this.call))
+    return (await this.#order.write(stored, write)).result > 0
   }
 
   async clear(prefix: string = ''): Promise<void> {
-    await (prefix === '' ? this.map.clear(this.call) : this.map.removeRange({ prefix }, this.call))
+    const write = removal(() => (prefix === '' ? this.map.clear(this.call) : this.map.removeRange({ prefix }, this.call)))
+    await this.#order.writeWhere((key) => key.startsWith(prefix), write)
+  }
+
+  /** Runs `write` for each item, in order. It must set or delete the item's key, through the store that it gets. */
+  async writeAll<T, R>(items: readonly T[], keyOf: (item: T) => string, write: (store: StoreMap<V>, item: T) => Promise<R>): Promise<R[]> {
+    if (items.length <= BULK) return await Promise.all(items.map((item) => write(this, item)))
+    const keys = new Set(items.map((item) => storedKey(keyOf(item))))
+    // The steps must not wait for the call that they belong to.
+    const inner = new StoreMap({ ...this.#init, order: new CallOrder<V>() })
+    const send = async (): Promise<R[]> => {
+      const results: R[] = []
+      for (let at = 0; at < items.length; at += BULK) results.push(...(await inner.writeAll(items.slice(at, at + BULK), keyOf, write)))
+      return results
+    }
+    return await this.#order.writeWhere((key) => keys.has(key), { effect: 'replace', hasSteps: true, send })
+  }
+
+  /** Sends a write that may add an entry with `content`. `send` gets the key as the Map has it. */
+  #add<R>(
+    key: string,
+    { value, ttl }: KeyContent<V>,
+    effect: 'replace' | 'change',
+    send: (key: string) => Promise<R>,
+    left: (result: R) => KeyContent<V>,
+  ): Promise<R> {
+    const stored = storedKey(key)
+    const addition = { key: stored, value, hasTtl: ttl !== undefined, reserved: 0 }
+    const admit = (): Promise<void> | undefined => this.#size?.admit?.(addition)
+    return this.#order.write(stored, { effect, admit, send: () => this.#sized(() => send(stored), addition), left })
+  }
+
+  #sized<R>(send: () => Promise<R>, addition?: Addition): Promise<R> {
+    const written = this.#size === undefined ? send() : this.#size.write(send, addition)
+    this.#pending++
+    written.then(this.#finished, this.#finished)
+    return written
   }
 }
 
-/** Number of writes of one bulk call that are in flight, so that each meets its timeout. */
-const BULK = 512
-
-/** Runs `write` for each item, in order. */
-export async function writeAll<T, R>(items: readonly T[], write: (item: T) => Promise<R>): Promise<R[]> {
-  const results: R[] = []
-  for (let at = 0; at < items.length; at += BULK) results.push(...(await Promise.all(items.slice(at, at + BULK).map(write))))
-  return results
+function removal<R>(send: () => Promise<R>): OrderedWrite<never, R> {
+  return { effect: 'replace', send, left: () => NOTHING }
 }

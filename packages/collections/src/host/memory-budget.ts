@@ -212,7 +212,7 @@ export class MemoryBudget {
     // A client's replica decides, unless the credit has paid.
     if (this.jobCredit.pays(command.args, () => codec.encode(command).length) || client !== undefined) return
     const subject = `the ${holder.slots === undefined ? 'collection' : 'database'} ${holder.root.publicName}`
-    throw outOfRoom({ subject, cause: this.whyFull(holder.log) as string })
+    throw outOfRoom({ subject, cause: this.whyFull(holder.log) })
   }
 
   #review(): void {

@@ -197,6 +197,8 @@ export interface MapStoreAccess<K, V> {
   has(key: K): boolean
   keys(): MapIterator<K>
   ttlOf(key: K): number | undefined
+  /** Returns the size of a key's encoded value, or undefined if the key has none. */
+  sizeOf(key: K): number | undefined
   /** Makes this node hold the key even without a copy, for as long as the Map is open. */
   follow(key: K): void
   fetch(keys: readonly K[], options: CallOptions): Promise<(StoreEntry<K, V> | undefined)[]>
@@ -214,8 +216,12 @@ export interface StoreEntry<K, V> {
 
 /** @internal */
 export interface MapLimiter {
+  /** The `maxBytes` for a Map that must evict nothing, because its writers keep it small. */
+  readonly selfLimited: number
   /** The Map's `maxEntries` and `maxBytes` on this replica. */
   current(): readonly [entries: number, bytes: number]
+  /** The bytes that this node's copy counts towards `maxBytes`. */
+  bytes(): number
   /** The room on this node. Undefined on a client, whose memory says nothing about that of the replicas. */
   room(maxBytes: number): MapRoom | undefined
   /** The room on a client's replica. Undefined on a replica. */
@@ -226,11 +232,13 @@ export interface MapLimiter {
 
 /** @internal */
 export interface MapRoom {
+  /** The bytes that the Map counts towards its `maxBytes`. A replica of release 0.13 omits them. */
+  readonly own?: number
   /** The lower of the node's limits for memory and for the heap, in bytes. */
   readonly limit: number
   /** Share of its limits that the node uses. */
   readonly usedShare: number
-  /** Bytes of the node's other Maps with a `maxBytes` up to the given one. */
+  /** Bytes of the node's other Maps with a `maxBytes` up to the given one, or of `SELF_LIMITED`. */
   readonly others: number
 }
 

@@ -1,6 +1,7 @@
 import { MosaikError } from '@mosaik/core'
 import { warnOnce } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
+import { chargedBytes, SELF_LIMITED } from '../logic/bounds.ts'
 import type { MapEntries } from '../machine/entries.ts'
 import type { MapLimiter } from '../types.ts'
 import { isTransient } from '../../../host/log.ts'
@@ -29,7 +30,9 @@ export class MapLimitSender<K, V> {
     const { client } = replica.log
     this.#hasWarned = true
     return {
+      selfLimited: SELF_LIMITED,
       current: () => replica.machine.state.limits,
+      bytes: () => chargedBytes(replica.machine.state.tree, replica.machine.state.time.timers.size),
       room: (maxBytes) => (client === undefined ? replica.host.memory.roomOf(replica.machine, maxBytes) : undefined),
       fetchRoom: client && (async (maxBytes, options) => (await client.room(replica.slot as object, maxBytes, options)) as never),
       set: (limits, options) => this.#set(limits, options),

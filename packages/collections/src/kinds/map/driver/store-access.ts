@@ -1,6 +1,7 @@
 import type { CallOptions } from '@mosaik/raft'
 import type { LocalCopy } from '../../../host/local-copy.ts'
 import { findKeyText, keyOfText } from '../../../logic/keys/key-text.ts'
+import { storedSizeOf } from '../../../logic/values/stored.ts'
 import { intervalOf } from '../logic/key-range.ts'
 import type { MapEntries } from '../machine/entries.ts'
 import { type FetchedEntry, type MapQuestion, receivedValue, timeLeft } from '../remote.ts'
@@ -35,6 +36,12 @@ export function storeAccess<K, V>(replica: LocalCopy<MapEntries<K, V>>, fetch: F
     has: (key) => replica.state.has(key),
     keys: () => replica.state.keys(),
     ttlOf: (key) => ttlIn(replica.state, key, replica),
+    sizeOf: (key) => {
+      const { key: element, tree } = replica.machine.state
+      const text = findKeyText(element, key, tree)
+      const stored = text === undefined ? undefined : tree.get(text)
+      return stored === undefined ? undefined : storedSizeOf(stored)
+    },
     follow: (key) => textsOf(key).forEach((text) => replica.part?.follow(text)),
     fetch: async (keys, options) =>
       (await fetch(['keys', keys.map(textsOf)], options)).map((found) => (found ? entryOf(found) : undefined)),
