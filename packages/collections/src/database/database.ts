@@ -175,7 +175,7 @@ export class NodeDatabase extends OpenHandles implements Database {
       version,
       isOnline,
       ...(displaced && { displaced }),
-      ...(log.client && { client: { replica: log.client.replica } }),
+      ...(log.client && { client: { replica: log.client.replica, missing: log.missing } }),
       options: this.#guards,
       largest: (limit) => this.#largest(limit).map((slot) => this.#describe(slot)),
     }
