@@ -233,3 +233,11 @@ describe('faults', () => {
       expect([fast, slow].map(({ clock }, i) => Math.round(clock.monotonic() - (before[i] as number)))).toEqual([2_500, 1_600])
     }))
 })
+
+it('a timer of less than a microsecond lets time pass', () =>
+  within({}, async (world) => {
+    const { clock } = await world.endpoint('tiny')
+    const before = clock.monotonic()
+    await new Promise((resolve) => clock.after(3e-11, resolve))
+    expect(clock.monotonic()).toBeGreaterThanOrEqual(before + 3e-11)
+  }))

@@ -70,7 +70,8 @@ export function timelineClock(timeline: Timeline, owner: EventOwner | undefined,
     after: (ms, task) => {
       if (Number.isNaN(ms))
         throw new MosaikError('ERR_INVALID_OPTION', 'the delay passed to clock.after is NaN; it must be a number of milliseconds')
-      const event = timeline.after((ms * 1000) / rate, owner, 'timer', task)
+      // A delay that rounded to zero would leave `monotonic` short of the caller's deadline for ever.
+      const event = timeline.after(ms > 0 ? Math.max(1, (ms * 1000) / rate) : 0, owner, 'timer', task)
       return () => timeline.cancel(event)
     },
     turn: (task) => timeline.endOfTurn(owner, task),
