@@ -1,6 +1,7 @@
 /** Checks the options of `join`, also against those of an earlier join of the same group. */
 import { type GroupId, MosaikError } from '@mosaik/core'
 import { check, shareValidators } from '@mosaik/core/internal'
+import { checkCodecs } from './check-codecs.ts'
 import type { MachinePlace } from './listed-group.ts'
 import type { GroupLabel } from './bond/types.ts'
 import { initialStateIfAny } from './driver/checkpoint/backup.ts'
@@ -87,6 +88,7 @@ export function shareMember(joined: Joined, options: JoinOptions, machine: AnyMa
 
 export function checkMachine(machine: AnyMachine | undefined): AnyMachine | undefined {
   check.integer('machine.rulesVersion', machine?.rulesVersion, { min: 0, default: undefined })
+  checkCodecs(machine?.codecs)
   // A keyed machine may have methods called `snapshot` and `install` that mean something else, and the other way round.
   const unused = isKeyed(machine) ? ['snapshot', 'install'] : ['source', 'receiver']
   const methods = profileOf(machine).synchronousMethods.filter((name) => !unused.includes(name))

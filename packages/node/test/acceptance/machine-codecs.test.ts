@@ -39,3 +39,16 @@ it.each([
     expect((await groups[0].query(null)).result.count).toBe(6)
   }),
 )
+
+it.each([
+  [z.object({ n: z.number() }), 'is itself a schema or codec'],
+  [unreadable, 'is itself a schema or codec'],
+  [[z.number()], 'is an array'],
+  [() => ({}), 'is a function'],
+  [{ commands: z.number() }, 'has the unknown field "commands"'],
+  [{ result: 'json' }, 'has a field result that is neither'],
+])('codecs of a wrong shape are refused (%#)', (codecs, problem) =>
+  stage(1, async (scene) => {
+    await expect(memberAndClient(scene, codecs)).rejects.toThrow(`machine.codecs ${problem}`)
+  }),
+)

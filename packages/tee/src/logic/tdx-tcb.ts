@@ -177,20 +177,20 @@ const KEEP_RUNNING = 'do not restart members in memory while they refuse each ot
  */
 export function checkStatus(status: TcbStatus, advisories: readonly string[], { allow, advisories: accepted }: TdxRules): void {
   const detail = { status, advisories }
-  const open = advisories.length === 0 ? '' : `, with open advisories ${advisories.join(', ')}`
+  const open = advisories.length === 0 ? '' : `, advisories ${advisories.join(', ')}`
   if (status === 'UpToDate') return
   if (!allow.has(status)) {
     const advice =
       status === 'Revoked'
         ? 'no policy can allow this status'
         : `allow '${status}' with its advisories in the running members, and then update the platform`
-    refuseTdx('tcb-status', `${KEEP_RUNNING}: the platform's patch status is ${status}${open}; ${advice}`, detail)
+    refuseTdx('tcb-status', `${KEEP_RUNNING}: patch status ${status}${open}; ${advice}`, detail)
   }
   const other = accepted === undefined ? undefined : advisories.find((advisory) => !accepted.has(advisory))
   if (other !== undefined)
     refuseTdx(
       'open-advisory',
-      `${KEEP_RUNNING}: the platform's patch status is ${status}, and its open advisory ${other} is not in the policy's advisories`,
+      `${KEEP_RUNNING}: patch status ${status}, and the open advisory ${other} is not in the policy's advisories`,
       detail,
     )
 }

@@ -1,4 +1,4 @@
-import { shortId } from '@mosaik/core'
+import { MosaikError, shortId } from '@mosaik/core'
 import type { Clock, CloseReason, GroupId } from '@mosaik/core'
 import { PeerContext } from '@mosaik/discovery'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
@@ -10,7 +10,12 @@ import type { LocalGroup } from './local-group.ts'
 /** Result of checking a peer's tickets: allowed until a given time (ms since the epoch), or refused with a reason. */
 export type GroupAdmission =
   | { readonly allowed: true; readonly until: number | 'never' }
-  | { readonly allowed: false; readonly reason: CloseReason }
+  | {
+      readonly allowed: false
+      readonly reason: CloseReason
+      /** The validator's own words about the peer's first ticket. */
+      readonly cause?: string | undefined
+    }
 
 /** Services and settings shared by all bonds of one node. */
 export class BondContext extends PeerContext {
@@ -45,11 +50,12 @@ export class BondContext extends PeerContext {
     try {
       return { allowed: true, until: this.ticketsHold(validators, entry) }
     } catch (error) {
-      return refused(error instanceof Error ? error.message : String(error))
+      const cause = MosaikError.is(error) && MosaikError.is(error.cause) ? error.cause.message : undefined
+      return refused(error instanceof Error ? error.message : String(error), cause)
     }
   }
 }
 
-function refused(detail: string): GroupAdmission {
-  return { allowed: false, reason: { ...GroupCloseReasons.NotAllowed, detail } }
+function refused(detail: string, cause?: string): GroupAdmission {
+  return { allowed: false, reason: { ...GroupCloseReasons.NotAllowed, detail }, cause }
 }

@@ -1,7 +1,7 @@
 import { type CloseReason, CloseReasons, type GroupId, type Link, type PeerId } from '@mosaik/core'
 import { backoff, refusalDelays, reportedText } from '@mosaik/core/internal'
 import { type ExistingBond, resolveSimultaneousDial } from '../logic/simultaneous-dial.ts'
-import { encodeFrame, type StartFrame } from '../wire/frames.ts'
+import { encodeFrame, MAX_DETAIL_BYTES, type StartFrame } from '../wire/frames.ts'
 import { GroupCloseReasons } from '../wire/protocol.ts'
 import { type BondHost, PeerBond } from './bond.ts'
 import { BondDial } from './connect.ts'
@@ -318,7 +318,7 @@ export class PeerState implements BondHost {
     const isNew = group.recordRefusal(this.peerId, detail)
     if (admission.allowed || detail === undefined) return admission
     // The peer's report shows the reason, and the link would join its lines.
-    const refusal = { ...admission, reason: { ...admission.reason, detail: reportedText(detail) } }
+    const refusal = { ...admission, reason: { ...admission.reason, detail: fitted(reportedText(detail), admission.cause) } }
     if (!isNew) return refusal
     this.#context.metrics.refusedTickets.add()
     const { logger } = this.#context
@@ -461,4 +461,9 @@ export class PeerState implements BondHost {
 
 function dialled({ started, token }: BondDial, run: bigint | undefined): ExistingBond {
   return { dialledBy: 'us', started, token, run }
+}
+
+/** A frame would cut a long refusal before its particulars, such as a platform's advisories. So its cause is sent alone. */
+function fitted(refusal: string, cause: string | undefined): string {
+  return cause === undefined || Buffer.byteLength(refusal) <= MAX_DETAIL_BYTES ? refusal : reportedText(cause)
 }

@@ -28,7 +28,7 @@ export function checkDerivedState(run: CoordinationRun, name: string, { groups }
   }
   const join = groups.join.bind(groups)
   const joinAndCheck = (options: JoinOptions & { machine: Machine }): unknown => {
-    const group = join(options)
+    const group = join(options as JoinOptions)
     const { machine } = options
     const check = (): void => {
       run.count('checks of derived state')
