@@ -3,6 +3,7 @@ import { compareBytes } from '@mosaik/core/internal'
 import { type AdmissionRules, isFuture } from '../../logic/catalog/admission.ts'
 import { signedEntry } from '../../logic/catalog/entry.ts'
 import { compareStatementVersions, type EncodedDetails, type Head } from '../../logic/catalog/statement.ts'
+import { MAX_CATALOG_BYTES, MAX_CATALOG_PEERS } from '../../wire/limits.ts'
 import { malformedError } from '../../wire/primitives.ts'
 import { decodeDetailsOf, type DecodedHead, decodeHead, verifyHead, type WireHead, type WireStatement } from '../../wire/statement.ts'
 import type { DiscoveryMetrics, StatementRefusal } from '../metrics.ts'
@@ -54,6 +55,7 @@ export class StatementIngress {
   readonly #log: Logger
   /** Peers whose wrong clock has already been logged. */
   readonly #warned = new Set<PeerId>()
+  #hasWarnedOfFullness = false
   #reclaimedAt = Number.NEGATIVE_INFINITY
   /**
    * Timestamp of the newest catalog entry that competes with this node's own. Such an entry was signed with this node's
@@ -139,7 +141,7 @@ export class StatementIngress {
       case 'own':
         return this.#own(head)
       case 'full':
-        return this.#refuse('full')
+        return this.#refuseAsFull()
       case 'stale':
         // Warn of a wrong clock only if the outdated message is a catalog entry, not a notice that a node has left.
         // Such notices are kept and forwarded for longer, so an old one is normal.
@@ -174,7 +176,7 @@ export class StatementIngress {
       }
     }
     const change = this.#state.store.put({ head, details })
-    if (change === false) return this.#refuse('full')
+    if (change === false) return this.#refuseAsFull()
     // Tell the endpoint the peer's addresses. Skip this for a renewal, in which only the entry's date has changed,
     // because the endpoint already has the addresses.
     //
@@ -227,6 +229,17 @@ export class StatementIngress {
       this.#rules.maxTimeDrift,
       this.#rules.purgeAfter,
     )
+  }
+
+  #refuseAsFull(): IngressOutcome {
+    if (!this.#hasWarnedOfFullness)
+      this.#log.warn(
+        'the catalog is full, so this node ignores further nodes and larger entries. It holds %d nodes or %d MiB; use fewer or smaller tickets, or split the network',
+        MAX_CATALOG_PEERS,
+        MAX_CATALOG_BYTES / 2 ** 20,
+      )
+    this.#hasWarnedOfFullness = true
+    return this.#refuse('full')
   }
 
   #warnOnce(peer: PeerId): boolean {

@@ -88,9 +88,16 @@ export class DialQueue {
     else if (this.#proven.has(to)) log.info('the node at the bootstrap address %s is gone, and will be dialled again: %s', to, message)
     else
       log.warn(
-        'the bootstrap address %s cannot be reached; check the address, and that its node is running. It will be dialled again. %s',
+        'the bootstrap address %s cannot be reached; check the address, and that its node is running. It will be dialled again. Cause: %s',
         to,
-        message,
+        causeOf(error),
       )
   }
+}
+
+/** Returns why a dial has failed. An `ERR_UNREACHABLE` may list each tried address on an indented line, between general advice. */
+function causeOf(error: unknown): string {
+  const message = error instanceof Error ? error.message : String(error)
+  const tried = message.split('\n').filter((line) => line.startsWith('  '))
+  return tried.length === 0 ? message : tried.map((line) => line.trim()).join('; ')
 }
