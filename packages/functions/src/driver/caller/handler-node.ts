@@ -36,8 +36,6 @@ export interface HandlerNodeUser {
   readonly hasWaiting: boolean
   /** Whether the caller has needed this node while its link was down. */
   readonly wasMissed: boolean
-  /** Whether the caller needs each of its handlers. */
-  readonly callsAll: boolean
   readonly id: FunctionId
   /** Sends up to `free` waiting calls, and returns the number of places that are left. */
   onRoom(free: number): number
@@ -182,8 +180,7 @@ export class HandlerNode implements OutboundLinkEvents {
 
   /** Whether an idle link stays open. Without it, the peer would release a connection that this node may be unable to dial. */
   get #isKept(): boolean {
-    const isNeeded = this.#wasMissed || this.#users.values().some(({ callsAll }) => callsAll)
-    return isNeeded && this.#host.context.endpoint.connection?.(this.peerId)?.direction !== 'outbound'
+    return this.#wasMissed && this.#host.context.endpoint.connection?.(this.peerId)?.direction !== 'outbound'
   }
 
   /** Holds calls back until the link has proved to work. A call that is written to a dead link would have an unknown outcome. */

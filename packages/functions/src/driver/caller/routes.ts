@@ -83,10 +83,6 @@ export class CallRoute implements HandlerNodeUser {
     return this.#routes.events.hasWaiting
   }
 
-  get callsAll(): boolean {
-    return this.#routes.callsAll
-  }
-
   get isOpen(): boolean {
     return this.allowance > 0 && this.node.takesCalls
   }
@@ -319,8 +315,15 @@ export class CallRoutes {
       return `${peerId}: ${why ?? 'it has not taken the call'}`
     })
     if (reasons.length > 0) return reasons.join('; ')
-    const { size } = this.context.discovery.catalog.value
+    const catalog = this.context.discovery.catalog.value
+    const { size } = catalog
     if (size === 0) return 'this node has found no peers; check the name of the network and the bootstrap addresses'
+    const unreachable = [...catalog].find(
+      (entry) => entry.unreachableSince !== undefined && (peer === undefined ? entry.functions?.has(this.id) : entry.peerId === peer),
+    )
+    if (unreachable !== undefined) return `${unreachable.peerId} is unreachable; check that it is running and connected to the network`
+    if (peer !== undefined && peer !== this.context.endpoint.id && !catalog.has(peer))
+      return `${peer} is unreachable, because it is not in the catalog; check its id, and that it is running and connected to the network`
     const who = peer === undefined ? `none of the ${size} known peers serves it` : `${peer} does not serve it`
     return `${who}; check that a handler is running and reachable, and that it has the same name and version`
   }
