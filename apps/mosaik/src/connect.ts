@@ -1,6 +1,6 @@
 import { format } from 'node:util'
 import type { Run } from '@mosaik/cli'
-import { abortable, deadline } from '@mosaik/core/internal'
+import { abortable, deadline, LISTENER_TAG, WATCHER_TAG } from '@mosaik/core/internal'
 import { inspect, withRates } from '@mosaik/inspect'
 import { type Logger, MosaikError, type Network } from '@mosaik/node'
 import { invalidOption } from './errors.ts'
@@ -36,9 +36,19 @@ const setups = new WeakMap<Network, GivenSetup>()
  *
  * - `looking`: it is in no other node's catalog, and can only read reports.
  * - `acting`: it can also use streams and collections. It has the visitor tag, so overviews leave it out.
+ * - `watching`: it is like `acting`, but gets only copies of a stream's items, and counts as a consumer nowhere.
+ * - `listening`: it is like `watching`, but counts as a consumer of `mosaik pub`.
  * - `staying`: it is an ordinary node.
  */
-type Visibility = 'looking' | 'acting' | 'staying'
+type Visibility = 'looking' | 'acting' | 'watching' | 'listening' | 'staying'
+
+const TAGS: Readonly<Record<Visibility, readonly string[]>> = {
+  looking: [],
+  acting: [VISITOR],
+  watching: [VISITOR, WATCHER_TAG],
+  listening: [VISITOR, WATCHER_TAG, LISTENER_TAG],
+  staying: [],
+}
 
 /**
  * Joins the network and resolves once the catalog has been synced. The node never votes and never bootstraps a group.
@@ -65,7 +75,7 @@ export async function startCliNode({ options, connect, logger, signal }: Run, wa
   const { network } = await connect({
     dataDir: false,
     memoryLimit: Infinity, // a client would drop a copy that exceeds the limit
-    discovery: { tags: [...(part === 'acting' ? [VISITOR] : []), ...options.tags], hidden: part === 'looking' },
+    discovery: { tags: [...TAGS[part], ...options.tags], hidden: part === 'looking' },
     logger: part === 'staying' ? logger : demoteWarnings(logger, heard),
   })
   warnings.set(network, heard)

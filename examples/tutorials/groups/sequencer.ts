@@ -5,6 +5,8 @@ type Result = { number: number; order: string }
 type Command = { order: string } | { published: number }
 
 const MAX_UNPUBLISHED = 100_000
+/** The errors after which a member continues. `when.isLeader()` rejects if it does not. */
+const PASSING = ['ERR_UNDELIVERED', 'ERR_OFFLINE', 'ERR_UNKNOWN', 'ERR_STORAGE', 'ERR_SUPERSEDED', 'ERR_FULL']
 
 /** Numbers orders, and keeps each result until it is published. The reply to a refused order is 'full'. */
 export function sequencer() {
@@ -33,8 +35,8 @@ export async function publish(group: Group<Command, number, Result[], 'full' | v
   }
   for (;;) {
     await group.when.isLeader()
-    const { result: outbox, index } = await group.query(MAX_UNPUBLISHED, { consistency: 'weak' })
     try {
+      const { result: outbox, index } = await group.query(MAX_UNPUBLISHED, { consistency: 'weak' })
       for (const result of outbox.filter(({ number }) => number > sent)) {
         await producer.send(result)
         sent = result.number
@@ -43,7 +45,7 @@ export async function publish(group: Group<Command, number, Result[], 'full' | v
       const changed = group.position.until((applied) => applied.index > index)
       if ((await Promise.race([confirming ?? changed, changed])) === 'confirmed') confirming = undefined
     } catch (error) {
-      if (!['ERR_UNDELIVERED', 'ERR_OFFLINE', 'ERR_UNKNOWN'].some((code) => MosaikError.is(error, code))) throw error
+      if (!PASSING.some((code) => MosaikError.is(error, code))) throw error
       sent = 0 // the next round sends the whole outbox again
       confirming = undefined
     }

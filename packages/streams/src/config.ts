@@ -74,7 +74,7 @@ export function producerSettings(defaults: StreamDefaults<unknown>, options: Pro
     hasOnlineWhen: chosen.onlineWhen !== undefined,
     bufferSize: bufferSize(chosen.bufferSize),
     maxConsumers: check.integer('maxConsumers', chosen.maxConsumers, { min: 1, default: Number.MAX_SAFE_INTEGER }),
-    lagging: check.oneOf('lagging', chosen.lagging, ['disconnect', 'drop', 'wait'] as const, { default: 'disconnect' }),
+    lagging: check.oneOf('lagging', chosen.lagging, ['backpressure', 'disconnect', 'drop', 'wait'] as const, { default: 'backpressure' }),
     undelivered: undelivered && bindContext(undelivered),
   }
 }

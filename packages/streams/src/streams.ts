@@ -205,6 +205,7 @@ class NodeStreams implements Streams, PeerFollower {
   }
 
   onConnected(peerId: PeerId): void {
+    for (const producer of this.#producers.values()) producer.onConnected(peerId)
     for (const consumer of this.#consumers) consumer.onConnected(peerId)
   }
 

@@ -35,7 +35,7 @@ describe('a burst of awaited sends', () => {
 
   test('waits half a second for a consumer that does not read, and not again when it returns', () =>
     scenario(async ({ world, a, b }) => {
-      const producer = a.streams.produce(Numbers)
+      const producer = a.streams.produce(Numbers, { lagging: 'disconnect' })
       collect(a.streams.consume(Numbers, { includeLocal: true }))
       b.streams.consume(Numbers)
       const durations: number[] = []
@@ -51,7 +51,7 @@ describe('a burst of awaited sends', () => {
 
   test('does not go at the pace of a consumer that reads slowly', () =>
     scenario(async ({ world, a, b }) => {
-      const producer = a.streams.produce(Numbers)
+      const producer = a.streams.produce(Numbers, { lagging: 'disconnect' })
       collect(a.streams.consume(Numbers, { includeLocal: true }))
       const slow = b.streams.consume(Numbers, { bufferSize: 8 })
       await producer.when.subscribed({ minimumOf: 2 })

@@ -22,7 +22,7 @@ describe('close', () => {
 
   test('of a producer is bounded, whatever a consumer does', () =>
     scenario(async ({ a, b }) => {
-      const producer = a.streams.produce(Numbers, { bufferSize: 10 })
+      const producer = a.streams.produce(Numbers, { bufferSize: 10, lagging: 'disconnect' })
       const consumer = b.streams.consume(Numbers, { bufferSize: 5 })
       await producer.when.online()
       const inlet = consumer.producers[0]

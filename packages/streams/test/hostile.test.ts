@@ -84,7 +84,7 @@ describe('a hostile consumer', () => {
 
   test('that opens many silent streams is refused, while other peers are served', () =>
     scenario(async ({ world, a, b, c }) => {
-      const producer = a.streams.produce(Numbers)
+      const producer = a.streams.produce(Numbers, { lagging: 'disconnect' })
       await world.pass('100ms')
       const links: Link[] = []
       for (let i = 0; i < PENDING_HANDSHAKES.perPeer + 5; i++) links.push(await dial(c, a))
@@ -119,7 +119,7 @@ describe('a hostile consumer', () => {
 
   test('that repeats a subscription replaces only its own', () =>
     scenario(async ({ world, a, b, c }) => {
-      const producer = a.streams.produce(Numbers, { maxConsumers: 2 })
+      const producer = a.streams.produce(Numbers, { maxConsumers: 2, lagging: 'disconnect' })
       const honest = b.streams.consume(Numbers)
       await honest.when.subscribed()
       await world.pass('100ms')

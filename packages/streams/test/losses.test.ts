@@ -108,7 +108,7 @@ const Blobs = defineStream('blobs', Bytes)
 
 test.for([61, 67])('disconnect: a sole consumer stays for %d s on a slow link, and 10 s beyond its last confirmation', (seconds) =>
   scenario(async ({ world, a, b }) => {
-    const producer = a.streams.produce(Blobs, { bufferSize: 4 })
+    const producer = a.streams.produce(Blobs, { bufferSize: 4, lagging: 'disconnect' })
     const { got } = collect(b.streams.consume(Blobs))
     await producer.when.subscribed()
     world.sim.shapePath(a.endpoint, b.endpoint, { bandwidth: 10_000 })
@@ -138,7 +138,7 @@ test.for([
   scenario(async ({ world, a, b }) => {
     const { logger, warnings } = listener()
     const far = await world.node({ logger })
-    const producer = a.streams.produce(Blobs, { bufferSize: 4 })
+    const producer = a.streams.produce(Blobs, { bufferSize: 4, lagging: 'disconnect' })
     collect(b.streams.consume(Blobs))
     const consumer = far.streams.consume(Blobs, { bufferSize: 64 })
     await producer.when.subscribed({ minimumOf: 2 })

@@ -7,7 +7,7 @@ const Numbers = defineStream<number>('numbers')
 describe('a consumer comes back', () => {
   test('after a lost connection, within a second; both ends call it 103', () =>
     scenario(async ({ world, a, b }) => {
-      const producer = a.streams.produce(Numbers)
+      const producer = a.streams.produce(Numbers, { lagging: 'disconnect' })
       const consumer = b.streams.consume(Numbers)
       await consumer.when.subscribed()
       await world.pass('10s')
@@ -58,7 +58,7 @@ describe('a consumer comes back', () => {
 
   test('when it has caught up after it was given up for being slow', () =>
     scenario(async ({ world, a, b }) => {
-      const producer = a.streams.produce(Numbers, { bufferSize: 1 })
+      const producer = a.streams.produce(Numbers, { bufferSize: 1, lagging: 'disconnect' })
       const consumer = b.streams.consume(Numbers, { bufferSize: 2, backoff: { initial: '1s', factor: 1, jitter: 0, giveUpAfter: '3s' } })
       const sending = (async () => {
         for (const n of range(0, 12)) await producer.send(n)
@@ -77,7 +77,7 @@ describe('a consumer comes back', () => {
 
   test('when it was given up for being slow and had nothing left to read', () =>
     scenario(async ({ world, a, b, c }) => {
-      const producer = a.streams.produce(Numbers, { bufferSize: 1 })
+      const producer = a.streams.produce(Numbers, { bufferSize: 1, lagging: 'disconnect' })
       const fast = c.streams.consume(Numbers)
       await fast.when.subscribed()
       const consumer = b.streams.consume(Numbers, { bufferSize: 1, backoff: { initial: '1s', factor: 1, jitter: 0, giveUpAfter: '3s' } })

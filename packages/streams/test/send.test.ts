@@ -168,7 +168,7 @@ describe('lagging', () => {
 
   test('disconnect: a sole consumer without room for ten seconds while a send waits is cut off', () =>
     scenario(async ({ world, a, b }) => {
-      const producer = a.streams.produce(Numbers, { bufferSize: 2 })
+      const producer = a.streams.produce(Numbers, { bufferSize: 2, lagging: 'disconnect' })
       const consumer = b.streams.consume(Numbers, { bufferSize: 2 })
       await producer.when.online()
       const [downstream] = producer.consumers

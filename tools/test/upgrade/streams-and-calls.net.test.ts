@@ -19,20 +19,23 @@ describe.each([
   ['from', older, newer],
 ] as const)('%s the previous release', (direction, from, to) => {
   const numbers = [...Array(50).keys()]
-  async function open(name: string, lagging: current.Lagging) {
+  async function open(name: string, lagging: current.ProducerOptions<number>['lagging']) {
     const producer = from.node.streams.produce(from.defineStream(`${direction} ${name}`), { lagging })
     const consumer = to.node.streams.consume(to.defineStream(`${direction} ${name}`), { bufferSize: 5 })
     await consumer.when.subscribed()
     return { producer, consumer }
   }
 
-  it.each(['disconnect', 'drop', 'wait'] as const)('a pipe with lagging: %s delivers all, and counts no drop', async (lagging) => {
-    const { producer, consumer } = await open(lagging, lagging)
-    const piped = ReadableStream.from(numbers).pipeTo(producer.writable)
-    expect(await Array.fromAsync(numbers, () => consumer.receive())).toEqual(numbers)
-    await piped
-    expect([producer.stats.dropped, consumer.stats.dropped]).toEqual([0, 0])
-  })
+  it.each([undefined, 'disconnect', 'drop', 'wait'] as const)(
+    'a pipe with lagging: %s delivers all, and counts no drop',
+    async (lagging) => {
+      const { producer, consumer } = await open(String(lagging), lagging)
+      const piped = ReadableStream.from(numbers).pipeTo(producer.writable)
+      expect(await Array.fromAsync(numbers, () => consumer.receive())).toEqual(numbers)
+      await piped
+      expect([producer.stats.dropped, consumer.stats.dropped]).toEqual([0, 0])
+    },
+  )
 
   it('a consumer that was too slow is told how many items it has missed', async () => {
     const producer = from.node.streams.produce(from.defineStream(direction), { bufferSize: 1, onlineWhen: { minimumOf: 2 } })

@@ -1,3 +1,4 @@
+import { fstatSync } from 'node:fs'
 import { Argument, InvalidArgumentError, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
 import { sleep } from '@mosaik/core'
 import type { Consumer, Criteria } from '@mosaik/node'
@@ -5,16 +6,16 @@ import { connectToNetwork } from '../connect.ts'
 import { safeJson } from '../data/files/cells.ts'
 import { streamOf } from '../data/streams.ts'
 import { toJson, valueOf } from '../data/values.ts'
-import { reportOutages } from '../terminal/outages.ts'
 import { createScreen } from '../terminal/screen.ts'
-import { sanitize } from '../terminal/text.ts'
 import { formatBytes, formatCount, plural } from '../terminal/units.ts'
+import { reportAbsentProducers, reportWaitingSends } from './silent-stream.ts'
 
 interface SubFlags {
   readonly name: string
   readonly where?: WhereRules
   readonly count?: number
   readonly rate?: boolean
+  readonly take?: boolean
   readonly wait?: boolean
   readonly streamVersion?: number
 }
@@ -23,30 +24,29 @@ const RATE_MS = 1_000
 
 export const sub: ProgramCommand<SubFlags> = {
   name: 'sub',
-  description: 'Prints the items of a stream, one line of JSON per item.',
+  description: 'Prints the items of a stream, one line of JSON per item. It only watches, unless it writes to a file or has --take.',
   json: 'values',
   operands: [new Argument('<name>', 'name of the stream, as `mosaik ls streams` shows it')],
   flags: [
     new Option('--where <rule>', 'filter such as symbol=ETH, symbol=ETH,BTC or price>=100, repeatable').argParser(whereFlag),
     new Option('--count <number>', 'exit after this number of items').argParser(wholeNumber(1)),
     new Option('--rate', 'print the number of items per second instead of the items'),
+    new Option('--take', 'count as a consumer, and so take the items that wait for one; the default if the items go to a file'),
     new Option('--wait', 'wait if no node has this stream yet'),
     new Option('--stream-version <number>', "version of the stream's definition, if there are several").argParser(wholeNumber(0)),
   ],
   async main(run) {
-    const { options, signal, logger } = run
-    using client = await connectToNetwork(run, 'acting')
+    const { options, signal } = run
+    const takes = options.take === true || (options.rate !== true && fstatSync(1).isFile())
+    using client = await connectToNetwork(run, takes ? 'acting' : 'listening')
     const { network } = client
     const overview = await client.monitor.refresh({ signal })
     const stream = streamOf(options.name, overview, options.streamVersion, options.wait === true)
     const where = options.where === undefined ? {} : { where: options.where as Criteria<unknown> }
     await using consumer = network.streams.consume(stream, where)
     const { clock } = network.discovery.endpoint
-    using _outages = reportOutages(clock, logger, {
-      isUp: () => consumer.producers.some(({ state }) => state === 'connected'),
-      down: `no node sends ${sanitize(options.name)} to this node`,
-      up: `a node sends ${sanitize(options.name)} now`,
-    })
+    using _outages = reportAbsentProducers(client, consumer, options.name)
+    using _waits = takes ? undefined : reportWaitingSends(client, consumer, options.name)
     await (options.rate === true ? showRates(consumer, run, (ms) => sleep(clock, ms, { signal })) : showItems(consumer, run))
   },
 }

@@ -38,7 +38,7 @@ export const ui: ProgramCommand<UiFlags> = {
   ],
   async main(run) {
     const { options, output, signal, logger } = run
-    using client = await connectToNetwork(run, 'acting')
+    using client = await connectToNetwork(run, 'watching')
     const { network, monitor } = client
     const { clock } = network.discovery.endpoint
     const { overview } = monitor

@@ -205,7 +205,7 @@ export const SIMULATED: Readonly<Record<string, Case>> = {
   },
   async sub({ node, mosaik }) {
     const ticks = (await node('ann')).streams.produce(Ticks)
-    const [received] = await Promise.all([mosaik('sub ticks --count 2'), ticks.send(1).then(() => ticks.send(2))])
+    const [received] = await Promise.all([mosaik('sub ticks --count 2 --take'), ticks.send(1).then(() => ticks.send(2))])
     expect(received).toEqual([1, 2])
   },
   async call({ node, mosaik }) {

@@ -22,7 +22,7 @@ export class LeaderLine<T> implements AsyncDisposable {
   constructor({ streams, discovery }: Network, stream: StreamDef<T>, admission?: MarketAdmission) {
     this.#clock = discovery.endpoint.clock
     // Without `onlineWhen`, a new producer would wait for the dead leader, which is still in the catalog.
-    this.#open = () => streams.produce(stream, { ...admission, onlineWhen: { minimumOf: 1 } })
+    this.#open = () => streams.produce(stream, { ...admission, lagging: 'disconnect', onlineWhen: { minimumOf: 1 } })
     this.#producer = this.#open()
   }
 

@@ -162,7 +162,8 @@ async function lead({ network, admission, book, group, views, emit }: Matcher, s
   await using orders = streams.consume(Orders, admission)
   await using replayRequests = streams.consume(ReplayRequests, admission)
   await using reports = streams.produce(Reports, { ...admission, lagging: 'drop' })
-  await using fills = streams.produce(Fills, admission)
+  // A slow observer must not stop the market. It requests what it has missed.
+  await using fills = streams.produce(Fills, { ...admission, lagging: 'disconnect' })
   await untilOneEnds(
     signal,
     (over) => group.when.isFollower({ signal: over }),

@@ -4,6 +4,12 @@
  */
 export const VISITOR_TAG = 'mosaik-visitor'
 
+/** Tag of nodes that only watch streams. A producer sends them copies of its items, and does not count them as consumers. */
+export const WATCHER_TAG = 'mosaik-watcher'
+
+/** Tag of watchers that do count as consumers of a visitor's streams, so that `mosaik pub` can send to `mosaik sub`. */
+export const LISTENER_TAG = 'mosaik-listener'
+
 /**
  * Tag of nodes that may exit at any moment: clients and observers of databases that can vote in no group. Overviews and event
  * histories do not report them as missing.

@@ -195,7 +195,7 @@ describe('two consumers of one stream on a node', () => {
   it('share one subscription; each gets everything; one that does not read never holds up the other', () =>
     stage(30, async ({ nodes, pass }) => {
       const [a, b] = await nodes(2)
-      const producer = a!.streams.produce(Ticks, { bufferSize: 8 })
+      const producer = a!.streams.produce(Ticks, { bufferSize: 8, lagging: 'disconnect' })
       const reads = b!.streams.consume(Ticks, { bufferSize: 8 })
       const idle = b!.streams.consume(Ticks, { bufferSize: 2 })
       await Promise.all([reads.when.subscribed(), idle.when.subscribed()])

@@ -159,7 +159,7 @@ describe('lagging', () => {
 
   it('disconnect: a sole consumer without room is cut off after 10 s of waiting, not before, and not when it reads', () =>
     stage(11, async (scene) => {
-      const { producer, consumer } = await subscribed(scene)
+      const { producer, consumer } = await subscribed(scene, { lagging: 'disconnect' })
       const channel = producer.consumers[0]!
       let next = fill(producer)
       await scene.pass(30_000) // no items are pending, so no consumer is disconnected

@@ -201,7 +201,7 @@ export interface ProducingShape<T> {
   requireTicket?: OneOrMore<ValidatorShape>
   bufferSize?: number
   maxConsumers?: number
-  lagging?: 'disconnect' | 'drop' | 'wait'
+  lagging?: 'backpressure' | 'disconnect' | 'drop' | 'wait'
   undelivered?: (datum: T) => void
 }
 type Wanted<V> = V | { gt?: V; gte?: V; lt?: V; lte?: V; in?: readonly V[] }

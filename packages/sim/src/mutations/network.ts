@@ -237,7 +237,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   {
     name: 'offline-producer-takes-items',
     file: 'streams/src/driver/producer/fanout.ts',
-    find: "if (!this.#options.isOnline()) return { ok: false, reason: 'offline', datum }",
+    find: "return { ok: false, reason: 'offline', datum }",
     replacement: '',
     invariant: 'online-means-online',
     seed: 2,

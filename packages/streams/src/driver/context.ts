@@ -30,7 +30,7 @@ export class StreamsContext extends PeerContext implements ChannelContext {
   readonly ticketRefusals: TicketRefusals
   readonly redialer: Redialer
   readonly consumerDialer: ConsumerDialer = new ConsumerDialer(this)
-  /** The peers that no producer reports as unconnected: a warning has named them, or they have subscribed and so can reach this node. */
+  /** The peers that no producer reports as unconnected: a warning has named them, or they have subscribed or answered a producer's dial. */
   readonly excusedPeers: Set<PeerId> = new Set()
   /** Monotonic time at which the node's streams were created. */
   readonly createdAt: number = this.clock.monotonic()

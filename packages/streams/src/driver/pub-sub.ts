@@ -5,6 +5,7 @@ import { refuseRestrictions } from '../define.ts'
 import { subjectTokens, SubjectTree } from '../logic/subjects.ts'
 import type { ChannelInfo, Consumer, ConsumerOptions, ProducerOptions, PubSub } from '../types.ts'
 import { MAX_DATUM_BYTES } from '../wire/protocol.ts'
+import { STORE_THEM } from './advice.ts'
 import type { StreamsContext } from './context.ts'
 import type { StreamProducer } from './producer/producer.ts'
 
@@ -188,8 +189,7 @@ export class StreamPubSub implements PubSub<unknown> {
     last.delete(publisher)
     if (last.set(publisher, number).size > MAX_PUBLISHERS) last.delete(last.keys().next().value as number)
     this.#counts.received++
-    if (gap > 0)
-      this.#count('missed', gap, () => 'messages were missed while this node was cut off or too slow; use a Topic if none may be lost')
+    if (gap > 0) this.#count('missed', gap, () => `messages were missed while this node was cut off or too slow; ${STORE_THEM}`)
   }
 
   /** Adds to a count of losses, and warns whenever it reaches another power of ten. */

@@ -50,7 +50,7 @@ export interface Credit {
 
 /**
  * The message with which a consumer node announces that it can resume after a lost connection. The node sends it right
- * after receiving the producer's Start message, if the producer uses `lagging: 'wait'`.
+ * after receiving the producer's Start message, if the producer uses `lagging: 'backpressure'` or `'wait'`.
  * A consumer on the producer's own node does not send it.
  */
 export const CAN_RESUME: Credit = Object.freeze({ items: 0, bytes: 0 })
@@ -63,6 +63,11 @@ const CONFIRMING_CREDIT_BYTES = CREDIT_BYTES + 8
 const RESUME_HEAD = 1 + ID + 8
 const START_BYTES = 1 + 1 + 8 + 8
 const POLICIES: readonly Lagging[] = ['disconnect', 'drop', 'wait']
+/**
+ * The bit of a Start message's series that turns the policy `wait` into `backpressure`. A consumer node that does not
+ * know the bit acts as under `wait`, whereas it would refuse a further policy.
+ */
+const BACKPRESSURE_BIT = 2 ** 52
 
 export function encodeSubscribe(message: Subscribe): Uint8Array {
   const { resume } = message
@@ -114,8 +119,9 @@ function readSubscribe(bytes: Uint8Array): Subscribe {
  */
 export function encodeStart(lagging: Lagging, from: ItemPosition): Uint8Array {
   const bytes = new Uint8Array(START_BYTES)
-  bytes.set([Kind.Start, POLICIES.indexOf(lagging)])
-  viewOf(bytes).setBigUint64(2, BigInt(from.series))
+  const isBackpressure = lagging === 'backpressure'
+  bytes.set([Kind.Start, POLICIES.indexOf(isBackpressure ? 'wait' : lagging)])
+  viewOf(bytes).setBigUint64(2, BigInt(from.series + (isBackpressure ? BACKPRESSURE_BIT : 0)))
   viewOf(bytes).setBigUint64(10, BigInt(from.index))
   return bytes
 }
@@ -126,7 +132,10 @@ export function decodeStart(bytes: Uint8Array): { readonly lagging: Lagging; rea
   if (bytes.length !== START_BYTES || bytes[0] !== Kind.Start || lagging === undefined)
     throw protocolViolation('the first message from the producer is not a valid Start message')
   const view = viewOf(bytes)
-  return { lagging, from: { series: readCount(view, 2), index: readCount(view, 10) } }
+  const series = readCount(view, 2)
+  const index = readCount(view, 10)
+  if (lagging !== 'wait' || series < BACKPRESSURE_BIT) return { lagging, from: { series, index } }
+  return { lagging: 'backpressure', from: { series: series - BACKPRESSURE_BIT, index } }
 }
 
 export function encodeCredit(credit: Credit): Uint8Array {
@@ -171,7 +180,7 @@ function readCredit(view: DataView, at: number): Credit {
  * There are two kinds of control message:
  *
  * - A notice with the number of dropped items.
- * - The id for resuming the subscription. A producer with `lagging: 'wait'` sends it once, after the consumer has
+ * - The id for resuming the subscription. A producer that keeps unconfirmed items sends it once, after the consumer has
  *   announced that it can resume (`CAN_RESUME`).
  *
  * An item with an empty payload would look like `ESCAPE`, so it is sent as a notice with the number 0 instead.

@@ -1,5 +1,6 @@
 import type { CloseReason } from '@mosaik/core'
 import type { InboundLimits } from '@mosaik/core/internal'
+import type { Lagging } from '../types.ts'
 
 export const STREAMS_PROTOCOL = '/mosaik/streams/1.1'
 
@@ -26,7 +27,7 @@ export const WINDOW_BYTES: number = 2 * MAX_DATUM_BYTES
 export const HANDSHAKE_TIMEOUT_MS = 20_000
 /**
  * Time in ms for which a subscription can be resumed after a lost connection. Applies only to producers with
- * `lagging: 'wait'`.
+ * `lagging: 'backpressure'` or `'wait'`.
  */
 export const KEEP_MS = 30_000
 /**
@@ -62,5 +63,5 @@ export const StreamCloseReasons: Readonly<Record<'NotAllowed' | 'StreamNotFound'
 /** A producer opens a stream of this protocol to ask a node to retry the subscriptions that it has refused. */
 export const INVITE_PROTOCOL = '/mosaik/streams/invite/1.0'
 
-/** Time after which received items are confirmed, ms. A producer with `lagging: 'wait'` needs that to close. */
-export const CONFIRM_MS: Readonly<Record<'wait' | 'disconnect' | 'drop', number>> = { wait: 20, disconnect: 1_000, drop: 1_000 }
+/** Time after which received items are confirmed, ms. A producer that keeps unconfirmed items needs that to close. */
+export const CONFIRM_MS: Readonly<Record<Lagging, number>> = { backpressure: 20, wait: 20, disconnect: 1_000, drop: 1_000 }

@@ -51,7 +51,7 @@ export async function closeProducer(sim: NetworkSim, run: ProducerRun): Promise<
 function open(sim: NetworkSim, proc: NodeProcess, plan: ProducerPlan): ProducerRun {
   const definition = defineStream<StreamItem>(sim.plan.streams[plan.stream] as string, observingCodec({}))
   const options: ProducerOptions<StreamItem> = {
-    lagging: plan.lagging,
+    ...(plan.lagging !== 'backpressure' && { lagging: plan.lagging }),
     bufferSize: plan.bufferSize,
     onlineWhen: { minimumOf: plan.minimumOf },
     undelivered: ({ seq }) => ((run.sendings[seq] as SendRecord).undelivered = true),
@@ -70,10 +70,11 @@ function open(sim: NetworkSim, proc: NodeProcess, plan: ProducerPlan): ProducerR
 
 function burst(sim: NetworkSim, run: ProducerRun, draw: Draw): void {
   const count = sim.phase === 'safety' ? draw.int(1, run.plan.burst) : 1
-  const waits = run.plan.lagging === 'wait' ? draw.chance(0.8) : draw.chance(0.3)
+  const { lagging, alwaysAwaits } = run.plan
+  const waits = lagging === 'wait' ? draw.chance(0.8) : draw.chance(0.3)
   for (let i = 0; i < count; i++) {
-    if (!waits || run.unsettled >= MAX_WAITING) offer(sim, run, draw)
-    else void send(sim, run, draw)
+    if ((waits || alwaysAwaits) && run.unsettled < MAX_WAITING) void send(sim, run, draw)
+    else if (!alwaysAwaits) offer(sim, run, draw)
   }
 }
 

@@ -13,7 +13,8 @@ export const bounds: NetworkInvariant = {
       // Allow one item more than the limit, because the simulator's count of waiting items can be one too high. A
       // `receive` call may already have taken an item from the queue. The simulator counts that item as waiting until
       // the caller of `receive` runs.
-      const allowed = 1 + (plan.lagging === 'wait' ? sharedLimit(run, Math.max(0, waiting - 1 - arrived)) : run.plan.bufferSize)
+      const waits = plan.lagging === 'wait' || plan.lagging === 'backpressure'
+      const allowed = 1 + (waits ? sharedLimit(run, Math.max(0, waiting - 1 - arrived)) : run.plan.bufferSize)
       if (waiting > allowed)
         fail(
           `${waiting} items of producer ${item.run} wait at consumer ${run.id} on ${run.proc.name}, whose bufferSize is ${run.plan.bufferSize}`,

@@ -9,10 +9,12 @@ import type { ConsumerChannel, SendRecord } from '../world/records.ts'
  */
 export const gaps: NetworkInvariant = {
   name: 'gaps-are-counted',
-  rule: 'an unbroken channel loses no items with the policies `disconnect` and `wait`; with `drop`, it counts every lost item as dropped (ProducerOptions.lagging)',
+  rule: 'an unbroken channel loses no items with the policies `backpressure`, `disconnect` and `wait`; with `drop`, it counts every lost item as dropped (ProducerOptions.lagging)',
   watch: (_sim, fail) => ({
     onProducerChannelEnd: ({ run, ended }) => {
-      if (run.plan.lagging !== 'disconnect' && ended?.reason.code === StreamCloseReasons.TooSlow.code)
+      // No reader of this world pauses for a minute, so under `backpressure` only `trySend` may cut one off.
+      const mayCutOff = run.plan.lagging === 'disconnect' || (run.plan.lagging === 'backpressure' && !run.plan.alwaysAwaits)
+      if (!mayCutOff && ended?.reason.code === StreamCloseReasons.TooSlow.code)
         fail(`producer ${run.id} has disconnected a slow consumer, but its lagging policy is '${run.plan.lagging}'`)
     },
     onArrival: (channel, { item }, producer) => {

@@ -67,9 +67,13 @@ function drawNodes(draw: Draw, count: number, streams: number, maxTimeDrift: num
 }
 
 function drawProducer(draw: Draw, stream: number): ProducerPlan {
+  const lagging = draw.pick(['disconnect', 'drop', 'wait'] as const)
+  const policy = draw.under(`policy of ${stream}`)
+  const isDefault = policy.chance(0.4)
   return {
     stream,
-    lagging: draw.pick(['disconnect', 'drop', 'wait']),
+    lagging: isDefault ? 'backpressure' : lagging,
+    alwaysAwaits: isDefault && policy.chance(0.6),
     bufferSize: draw.pick([2, 8, 64, 1024]),
     maxConsumers: draw.chance(0.15) ? draw.int(1, 3) : undefined,
     requireTag: draw.chance(0.25) ? draw.pick(TAGS) : undefined,

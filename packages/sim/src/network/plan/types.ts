@@ -58,6 +58,8 @@ export interface NodePlan {
 export interface ProducerPlan {
   readonly stream: number
   readonly lagging: Lagging
+  /** Whether the producer never calls `trySend`. */
+  readonly alwaysAwaits: boolean
   readonly bufferSize: number
   readonly maxConsumers: number | undefined
   readonly requireTag: string | undefined

@@ -17,6 +17,7 @@ import { Bookmarks } from '../../logic/bookmarks.ts'
 import type { ChannelInfo, Consumer, PeerCondition, Received, Stats, StreamDef, StreamDescription, When } from '../../types.ts'
 import type { ItemPosition } from '../../wire/messages.ts'
 import { KEEP_MS, MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons, TOO_MANY_FILTERS } from '../../wire/protocol.ts'
+import { STORE_THEM } from '../advice.ts'
 import { ConnectedPeers } from '../connected-peers.ts'
 import type { StreamsContext } from '../context.ts'
 import { type ConsumerMetrics, BatchedCounter } from '../metrics.ts'
@@ -38,7 +39,7 @@ const READS_SLOWLY = "it reads slower than they are sent; read faster, raise buf
 const RECEIVES_SLOWLY =
   "they arrive slower than they are sent; check the link and this process's event loop, send less, or set lagging: 'wait' on the producer"
 /** The cause and remedy of missed items whose producer waits for slow consumers. */
-const AWAY = `it was disconnected for more than ${KEEP_MS / 1_000} s, or its subscription has ended; use a Topic if none may be lost`
+const AWAY = `it was disconnected for more than ${KEEP_MS / 1_000} s, or its subscription has ended; ${STORE_THEM}`
 /** Minimum interval between two warnings about invalid items, in ms. */
 const INVALID_WARNING_MS = 60_000
 /**
@@ -255,6 +256,10 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
       peerId,
       logOnly(singleLine(error instanceof Error ? error.message : String(error)).slice(0, MAX_REASON)),
     )
+  }
+
+  needs(producer: PeerId): boolean {
+    return this.#upstreams.get(producer)?.isNeeded === true
   }
 
   skipTo(producer: PeerId, position: ItemPosition): void {

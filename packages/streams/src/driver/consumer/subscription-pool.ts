@@ -14,6 +14,8 @@ export interface PoolConsumer {
   readonly stream: StreamId
   readonly settings: ConsumerSettings
   readonly bookmarks: Bookmarks
+  /** Whether the consumer wants this producer's items, and neither side refuses the other. */
+  needs(producer: PeerId): boolean
   /** Counts the items between the consumer's bookmark and `position` as dropped. */
   skipTo(producer: PeerId, position: ItemPosition): void
 }
@@ -59,7 +61,7 @@ export class SubscriptionPool {
       where,
       handshakes: this.#handshakes,
       open: (signal) => this.#open(producer, signal),
-      isAwaited: () => cutOff().length > 0,
+      isAwaited: (isRefusal) => cutOff().some((consumer) => !isRefusal || consumer.needs(producer)),
       onEnded: () => {
         if (this.#live.get(key) === started) this.#live.delete(key)
         const { position } = started

@@ -2,6 +2,7 @@ import { CloseReasons, createLink, MosaikError, networkProof } from '@mosaik/cor
 import type { ByteStream, CloseReason, Link, PeerId, StreamId, UniqueId } from '@mosaik/core'
 import { backoff } from '@mosaik/core/internal'
 import { commonCapacity, type Capacity, CreditWindow } from '../../logic/credit-window.ts'
+import { isLossless } from '../../logic/lagging.ts'
 import type { Lagging } from '../../types.ts'
 import type { EncodedCriteria } from '../../wire/criteria.ts'
 import type { ItemPosition } from '../../wire/messages.ts'
@@ -25,6 +26,10 @@ export interface Subscriber {
   readonly room: Capacity
   /** Maximum number of items from this producer that the consumer's queue can hold. */
   readonly bufferSize: number
+  /** Whether the consumer has held up the others for too long, and has read nothing since. Credit then ignores its queue. */
+  readonly isPassedOver: boolean
+  /** Called under `backpressure` when this consumer's queue limits the credit, while another consumer has room. */
+  onBlocking(): void
   /**
    * Called when the subscription starts or resumes. After a resumption, the items that the producer queued in the
    * meantime arrive first. `position` is that of the next item.
@@ -57,8 +62,8 @@ export interface SubscriptionOptions {
   readonly handshakes: HandshakeLimiter
   /** Opens a byte stream to the producer. */
   readonly open: (signal: AbortSignal) => Promise<ByteStream>
-  /** Whether a consumer of this node was cut off from these items, and will subscribe again. */
-  readonly isAwaited: () => boolean
+  /** Whether a consumer of this node was cut off from these items, and will subscribe again. After a refusal, the refusing ones do not count. */
+  readonly isAwaited: (isRefusal: boolean) => boolean
   readonly onEnded: () => void
 }
 
@@ -158,8 +163,9 @@ export class Subscription {
     this.#options.onEnded()
     const link = this.#link
     if (link === undefined) return reason
-    const isForAnother = reason.code === CloseReasons.Cancelled.code || reason.code === StreamCloseReasons.NotAllowed.code
-    await link.close(isForAnother && this.#options.isAwaited() ? { ...reason, detail: WILL_RETURN } : reason)
+    const isRefusal = reason.code === StreamCloseReasons.NotAllowed.code
+    const isForAnother = isRefusal || reason.code === CloseReasons.Cancelled.code
+    await link.close(isForAnother && this.#options.isAwaited(isRefusal) ? { ...reason, detail: WILL_RETURN } : reason)
     return link.closed
   }
 
@@ -260,10 +266,7 @@ export class Subscription {
     //
     // That is required only if the producer waits for slow consumers. This node may not know yet whether it does, so
     // assume that it does (`true`).
-    const credit = commonCapacity(
-      this.#subscribers.map(({ room }) => room),
-      true,
-    )
+    const credit = commonCapacity(this.#rooms(), true)
     this.#window = new CreditWindow()
     this.#window.grant(credit)
     this.#escaped = false
@@ -302,16 +305,15 @@ export class Subscription {
     const { context, producer } = this.#options
     this.#from ??= from
     // Tell the producer that this node can resume the subscription after a lost connection. Skip this in two cases:
-    // - The producer does not use `lagging: 'wait'`, the mode in which it waits for slow consumers instead of dropping
-    //   items. Only that mode supports resuming.
+    // - The producer does not wait for slow consumers, and so keeps no items for resuming.
     // - The producer is on this node. An in-process link is never lost.
-    if (lagging === 'wait' && this.#id === undefined && producer !== context.endpoint.id) this.#link?.send(encodeCredit(CAN_RESUME))
+    if (isLossless(lagging) && this.#id === undefined && producer !== context.endpoint.id) this.#link?.send(encodeCredit(CAN_RESUME))
     for (const subscriber of this.#subscribers) subscriber.onStart(this.position as ItemPosition, lagging)
     this.roomChanged()
   }
 
   #onKept(id: UniqueId): void {
-    if (this.#lagging !== 'wait' || this.#id !== undefined)
+    if (!isLossless(this.#lagging) || this.#id !== undefined)
       throw protocolViolation('the producer sent a subscription id for resuming, but has sent one before or does not use `lagging: wait`')
     this.#id = id
   }
@@ -336,11 +338,22 @@ export class Subscription {
     this.#granting = false
     if (!this.isConnected) return
     this.#owing = false
-    const rooms = this.#subscribers.map(({ room }) => room)
-    const missing = this.#window.missing(commonCapacity(rooms, this.#lagging === 'wait'))
+    if (this.#lagging === 'backpressure' && this.#subscribers.length > 1) this.#noteBlockers()
+    const missing = this.#window.missing(commonCapacity(this.#rooms(), isLossless(this.#lagging)))
     if (missing === undefined) return
     this.#window.grant(missing)
     this.#sendCredit(missing)
+  }
+
+  /** Returns the free space in the queues that the credit must fit. */
+  #rooms(): Capacity[] {
+    const readers = this.#subscribers.filter(({ isPassedOver }) => !isPassedOver)
+    return (readers.length > 0 ? readers : this.#subscribers).map(({ room }) => room)
+  }
+
+  #noteBlockers(): void {
+    const full = this.#subscribers.filter(({ room }) => room.items === 0 || room.bytes < MAX_DATUM_BYTES)
+    if (full.length < this.#subscribers.length) for (const subscriber of full) subscriber.onBlocking()
   }
 
   readonly #confirm = (): void => {
@@ -358,7 +371,7 @@ export class Subscription {
     this.#subscribers = subscribers
     this.#whole = commonCapacity(
       subscribers.map(({ bufferSize }) => ({ items: bufferSize, bytes: WINDOW_BYTES })),
-      this.#lagging === 'wait',
+      isLossless(this.#lagging),
     )
   }
 

@@ -5,6 +5,7 @@ import type { PeerEntry } from '@mosaik/discovery'
 import { sameContent } from '@mosaik/discovery/internal'
 import type { RetrySchedule } from '../../logic/retry.ts'
 import type { Capacity } from '../../logic/credit-window.ts'
+import { UNREAD_MS } from '../../logic/lagging.ts'
 import type { Lagging } from '../../types.ts'
 import type { ItemPosition } from '../../wire/messages.ts'
 import { StreamCloseReasons, TOO_MANY_FILTERS, WINDOW_BYTES } from '../../wire/protocol.ts'
@@ -66,6 +67,7 @@ export class Upstream implements Subscriber {
   channel: Channel | undefined
   /** Whether the producer has refused the last attempt, because this node has too many filters on the stream. */
   isCrowdedOut = false
+  isPassedOver = false
   /** The producer's policy for slow consumers. Undefined until a subscription has started. */
   lagging: Lagging | undefined
   readonly #host: UpstreamHost
@@ -96,6 +98,8 @@ export class Upstream implements Subscriber {
   #refusalDelays: Iterator<number, never> | undefined
   #cancelRetry: () => void = () => {}
   #cancelExpiry: () => void = () => {}
+  /** Cancels the timer that passes this consumer over. It stays set until the consumer reads. */
+  #cancelPassOver: (() => void) | undefined
 
   constructor(host: UpstreamHost, peerId: PeerId) {
     this.#host = host
@@ -166,6 +170,7 @@ export class Upstream implements Subscriber {
   taken(bytes: number): void {
     this.#queued -= 1
     this.#queuedBytes -= bytes
+    if (this.#cancelPassOver !== undefined) this.#stopBlocking()
     if (this.#subscription !== undefined) this.#subscription.roomChanged()
     else if (this.#queued === 0) this.#drained()
   }
@@ -197,6 +202,19 @@ export class Upstream implements Subscriber {
     this.#host.onChannel(1)
   }
 
+  onBlocking(): void {
+    this.#cancelPassOver ??= this.#host.context.clock.after(UNREAD_MS, () => {
+      this.isPassedOver = true
+      this.#subscription?.roomChanged()
+    })
+  }
+
+  #stopBlocking(): void {
+    this.#cancelPassOver?.()
+    this.#cancelPassOver = undefined
+    this.isPassedOver = false
+  }
+
   onSuspended(): void {
     this.channel?.suspend()
     this.#host.onChannel(-1)
@@ -207,7 +225,7 @@ export class Upstream implements Subscriber {
     // that share a subscription get each item in turn, and an earlier consumer's callback may unsubscribe this one.
     if (this.#subscription === undefined) return
     const isFull = this.#queued >= this.bufferSize || this.#queuedBytes >= WINDOW_BYTES
-    if (isFull && lagging === 'drop') return this.onDropped(1)
+    if (isFull && (lagging === 'drop' || this.isPassedOver)) return this.onDropped(1)
     if (isFull && lagging === 'disconnect') return this.#leaveTooSlow(this.#subscription)
     try {
       this.#host.deliver(bytes, this, isOwned)
@@ -254,6 +272,7 @@ export class Upstream implements Subscriber {
   async stop(reason: CloseReason): Promise<void> {
     this.#cancelRetry()
     this.#cancelExpiry()
+    this.#stopBlocking()
     this.isCrowdedOut = false
     const subscription = this.#subscription
     const channel = this.channel

@@ -92,7 +92,7 @@ export class SubscriptionAcceptor {
   #offered(link: Link, subscribe: Subscribe): StreamProducer {
     const producer = this.#producerOf(subscribe)
     if (producer === undefined) throw new Refusal(StreamCloseReasons.StreamNotFound)
-    const capacity = producer.hasCapacity(link.peerId, subscriptionKey(link.peerId, subscribe))
+    const capacity = producer.hasCapacity(this.#known(link.peerId), subscriptionKey(link.peerId, subscribe))
     if (capacity === 'no')
       throw new Refusal(
         StreamCloseReasons.NoCapacity,

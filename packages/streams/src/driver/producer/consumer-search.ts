@@ -2,6 +2,7 @@ import type { PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { StreamsContext } from '../context.ts'
 import type { DialList } from './consumer-dialer.ts'
+import { isWatcher } from './watchers.ts'
 
 /** Time for which a running producer lets a new consumer dial first, ms. */
 const HEAD_START_MS = 250
@@ -53,6 +54,11 @@ export class ConsumerSearch {
     })
   }
 
+  /** A missing peer that connects is behind no firewall, even if it then does not subscribe. */
+  onConnected(peerId: PeerId): void {
+    if (this.#listed.has(peerId)) this.#context.excusedPeers.add(peerId)
+  }
+
   /** Notes that a peer is not missing. It is dialled again when it is missed again. */
   forget(peerId: PeerId): void {
     for (const peers of [this.#listed, this.#list, this.#skipped]) peers.delete(peerId)
@@ -76,11 +82,19 @@ export class ConsumerSearch {
     this.#report([...this.#skipped])
   }
 
+  #isWatcher(peerId: PeerId): boolean {
+    const entry = this.#context.entryOf(peerId)
+    return entry !== undefined && isWatcher(this.#context, entry)
+  }
+
   #report(peers: readonly PeerId[]): void {
     if (peers.length === 0 || this.#producer.stats.datums === 0) return
     const { endpoint, logger, excusedPeers } = this.#context
     const missing = new Set(this.#producer.missingPeers()).difference(excusedPeers)
-    const apart = peers.filter((peerId) => missing.has(peerId) && !endpoint.connections.value.has(peerId) && this.#skipped.delete(peerId))
+    const apart = peers.filter(
+      (peerId) =>
+        missing.has(peerId) && !endpoint.connections.value.has(peerId) && !this.#isWatcher(peerId) && this.#skipped.delete(peerId),
+    )
     if (apart.length === 0) return
     for (const peerId of apart) excusedPeers.add(peerId)
     logger.warn(

@@ -13,6 +13,7 @@ import type { Countable } from '@mosaik/discovery/internal'
 import { Backlog } from '../../logic/backlog.ts'
 import { type Capacity, CreditWindow } from '../../logic/credit-window.ts'
 import type { Matcher } from '../../logic/criteria.ts'
+import { isLossless } from '../../logic/lagging.ts'
 import { STABLE_CONNECTION_MS } from '../../logic/retry.ts'
 import type { Lagging, PeerView } from '../../types.ts'
 import {
@@ -30,6 +31,7 @@ import { CONFIRM_MS, KEEP_MS, MAX_CREDIT_ITEMS, StreamCloseReasons, WILL_RETURN,
 import { Channel } from '../channel.ts'
 import type { StreamsContext } from '../context.ts'
 import { type ProducerMetrics, BatchedCounter } from '../metrics.ts'
+import type { Standstill } from './standstill.ts'
 import { GracePeriod } from './grace-period.ts'
 
 /** The producer that owns a `Downstream`. */
@@ -48,8 +50,8 @@ export interface DownstreamHost {
 }
 
 /**
- * Maximum number of items queued for a subscription while it waits to be resumed after a lost connection. Sends wait
- * once the queue holds this many items, or `WINDOW_BYTES` bytes.
+ * Maximum number of items queued for a subscription while it waits to be resumed after a lost connection. The queue is
+ * full once it holds this many items, or `WINDOW_BYTES` bytes.
  */
 const SUSPENDED_ITEMS = 65_536
 /** Maximum time in ms that `caughtUp` and `drain` wait for a queue to become empty. */
@@ -72,6 +74,8 @@ export interface DownstreamOptions {
   readonly lag: number
   /** The position of the subscription's first item. */
   readonly from: ItemPosition
+  /** The standstill for which the consumer's previous subscription was cut off. */
+  readonly standstill?: Standstill | undefined
 }
 
 /**
@@ -79,8 +83,8 @@ export interface DownstreamOptions {
  * the link allow. Every item that matches the filter gets a sequence number. If items are skipped, the consumer is told
  * how many.
  *
- * With `lagging: 'wait'`, the subscription survives a lost connection for `KEEP_MS`, so that the consumer node can
- * resume it. For that purpose it keeps sent items until that node has acknowledged them.
+ * With `lagging: 'backpressure'` or `'wait'`, the subscription survives a lost connection for `KEEP_MS`, so that the
+ * consumer node can resume it. For that purpose it keeps sent items until that node has acknowledged them.
  */
 export class Downstream implements Countable {
   readonly channel: Channel
@@ -95,6 +99,8 @@ export class Downstream implements Countable {
   seenRtt: number | undefined
   /** Monotonic time of the last confirmation of a new item. If no later item was under way, it is the time of that item's arrival. */
   confirmedAt: number = -Infinity
+  /** Set by `Backpressure`, and cleared when the consumer reads, or an item moves towards it. */
+  standstill: Standstill | undefined
   readonly #host: DownstreamHost
   readonly #metrics: ProducerMetrics
   readonly #logger: Logger
@@ -113,6 +119,8 @@ export class Downstream implements Countable {
    */
   #id: UniqueId | undefined
   #stopWaiting: () => void = () => {}
+  /** The reason with which the last connection was lost. */
+  #loss: CloseReason | undefined
   /** Sequence number for the next item that matches this subscription's filter. */
   #next = 0
   /** Sequence number that the consumer expects next. */
@@ -122,6 +130,8 @@ export class Downstream implements Countable {
   #pushed = 0
   /** Number of those that the consumer node has confirmed. It is `Infinity` once the rest have been counted as lost. */
   readonly #delivered = createWatch(0)
+  /** Counts the events that renew the wait of `drain`: confirmations, and under `backpressure` a lost or restored connection. */
+  readonly #progress = createWatch(0)
   #linkReady = true
   #over = false
   /** Whether `caughtUp` has waited in vain, and the queue has not been empty since. */
@@ -136,7 +146,7 @@ export class Downstream implements Countable {
     this.#logger = context.logger
     this.#sentCounter = new BatchedCounter(context.endpoint, this.#metrics.items, this.#metrics.bytes)
     this.#lagging = options.lagging
-    this.#backlog = new Backlog(options.lagging === 'wait', options.lagging === 'wait' && options.matches === undefined)
+    this.#backlog = new Backlog(isLossless(options.lagging), isLossless(options.lagging) && options.matches === undefined)
     this.#bufferSize = options.bufferSize
     this.#bufferBytes = options.bufferBytes
     this.key = options.key
@@ -158,6 +168,7 @@ export class Downstream implements Countable {
       onSpent: () => this.#host.onRoom(),
     })
     this.#from = options.from
+    this.standstill = options.standstill
     this.#attach(link, options.credit)
     this.#pump()
   }
@@ -237,6 +248,7 @@ export class Downstream implements Countable {
     this.#window = new CreditWindow()
     this.#logger.info('%s has resumed its subscription; %d items are queued for it', this.channel.peerId, this.#backlog.waiting)
     this.#attach(link, credit)
+    if (this.#lagging === 'backpressure') this.#onProgress()
     this.#pump()
     return true
   }
@@ -258,14 +270,15 @@ export class Downstream implements Countable {
   }
 
   /**
-   * Waits for the items of a closing producer. Under `wait`, that lasts until all are delivered, or none has been for
-   * `KEEP_MS`. Otherwise the queue gets `CATCH_UP_MS` to become empty.
+   * Waits for the items of a closing producer. Under `backpressure` and `wait`, that lasts until all are delivered, or
+   * the consumer has made no progress for a while. Otherwise the queue gets `CATCH_UP_MS` to become empty.
    */
   async drain(): Promise<void> {
-    if (this.#lagging !== 'wait') return await this.#atMost(CATCH_UP_MS, this.#emptied())
-    for (let before = -1; this.pending > 0 && this.#delivered.value !== before;) {
-      before = this.#delivered.value
-      await this.#atMost(KEEP_MS, this.#delivered.changed())
+    if (!isLossless(this.#lagging)) return await this.#atMost(CATCH_UP_MS, this.#emptied())
+    for (let before = -1; this.pending > 0 && this.#progress.value !== before;) {
+      before = this.#progress.value
+      const isAbsent = this.#lagging === 'backpressure' && (!this.connected || this.standstill?.isSpent === true)
+      await this.#atMost(isAbsent ? CATCH_UP_MS : KEEP_MS, this.#progress.changed())
     }
   }
 
@@ -286,7 +299,8 @@ export class Downstream implements Countable {
    */
   async end(reason: CloseReason, timeoutMs?: number): Promise<void> {
     const link = this.#link
-    if (link === undefined) return this.#end(reason)
+    // A consumer node that subscribes anew has ended its side with the loss of the connection.
+    if (link === undefined) return this.#end(reason, reason === SUPERSEDED ? this.#loss : reason)
     if (this.#expected !== this.#next) this.#reportDrops(this.#next)
     const closing = link.close(reason, timeoutMs)
     this.#end(reason, link.closed)
@@ -330,7 +344,9 @@ export class Downstream implements Countable {
     if (this.#over) return
     const { channel } = this
     this.#link = undefined
+    this.#loss = reason
     this.#linkReady = false
+    if (this.#lagging === 'backpressure') this.#onProgress()
     channel.suspend()
     this.#logger.info(
       'lost the connection to %s (%s); its subscription is kept for %d s',
@@ -378,6 +394,11 @@ export class Downstream implements Countable {
   #lose(reason: CloseReason, count: number): void {
     if (count > 0) this.#host.onLost(this, reason, count)
     this.#delivered.set(Infinity)
+    this.#onProgress()
+  }
+
+  #onProgress(): void {
+    this.#progress.set(this.#progress.value + 1)
   }
 
   #confirm(received: number): void {
@@ -385,11 +406,14 @@ export class Downstream implements Countable {
     if (received <= this.#delivered.value) return
     const isLast = received === this.#pushed - this.#backlog.waiting
     this.confirmedAt = this.#context.clock.monotonic() - (isLast ? CONFIRM_MS[this.#lagging] : 0)
+    this.standstill = undefined
     this.#delivered.set(received)
+    this.#onProgress()
   }
 
   #onCredit(credit: Credit): void {
     const { items, bytes, received } = credit
+    if (items > 0 || bytes > 0) this.standstill = undefined
     if (received !== undefined) {
       if (received > this.#expected) throw protocolViolation(`a Credit message acknowledges ${received} items, but fewer were sent`)
       this.#confirm(received)
@@ -442,6 +466,7 @@ export class Downstream implements Countable {
   #write(bytes: Uint8Array, number: number): void {
     if (number !== this.#expected) this.#reportDrops(number)
     this.#expected = number + 1
+    this.standstill = undefined
     this.#window.spend(bytes.length)
     if (bytes.length > 0) this.#send(bytes)
     else {

@@ -1,10 +1,13 @@
 import { type Clock, type Codec, MosaikError } from '@mosaik/core'
 import { closedError, createSlabAllocator } from '@mosaik/core/internal'
+import { isLossless } from '../../logic/lagging.ts'
 import type { Lagging, Sent } from '../../types.ts'
 import { MAX_DATUM_BYTES, StreamCloseReasons } from '../../wire/protocol.ts'
+import { Backpressure } from './backpressure.ts'
 import type { Downstream } from './downstream.ts'
 import type { LossReport } from './loss-report.ts'
 import type { MissedItems } from './missed-items.ts'
+import type { Watchers } from './watchers.ts'
 
 /** With `lagging: 'disconnect'`, consumers that block a `send` for this many ms, and confirm no item, are disconnected. */
 const STALL_MS = 10_000
@@ -26,7 +29,10 @@ export interface FanoutOptions {
   readonly clock: Clock
   readonly missedItems: MissedItems
   readonly losses: LossReport
+  readonly watchers: Watchers
   readonly isOnline: () => boolean
+  /** Called under `backpressure` with a consumer that has blocked the sends for 10 s. */
+  readonly onBlocked: (consumer: Downstream) => void
   /** Called with the number of subscriptions that have missed a datum. */
   readonly onDropped: (count: number) => void
   /** Called with each datum that matched no consumer. Must not throw. */
@@ -60,6 +66,7 @@ export class Fanout {
   #selective = false
   readonly #waiting = new Set<Waiting>()
   readonly #slabs = createSlabAllocator()
+  readonly #backpressure: Backpressure
   #waitingBytes = 0
   #cancelStall: (() => void) | undefined
   #isHeld = false
@@ -68,6 +75,8 @@ export class Fanout {
 
   constructor(options: FanoutOptions) {
     this.#options = options
+    const { clock, onBlocked } = options
+    this.#backpressure = new Backpressure({ clock, onBlocked, consumers: () => this.#downstreams, retry: () => this.settle() })
   }
 
   get downstreams(): readonly Downstream[] {
@@ -104,7 +113,10 @@ export class Fanout {
     if (this.#closed) return { ok: false, reason: 'closed', datum }
     const bytes = this.#encode(datum)
     if (this.#closed) return { ok: false, reason: 'closed', datum }
-    if (!this.#options.isOnline()) return { ok: false, reason: 'offline', datum }
+    if (!this.#options.isOnline()) {
+      this.#options.watchers.show(datum, bytes)
+      return { ok: false, reason: 'offline', datum }
+    }
     return this.#waiting.size === 0 && this.#take(datum, bytes, false) ? OK : { ok: false, reason: 'full', datum }
   }
 
@@ -151,6 +163,7 @@ export class Fanout {
   close(): void {
     if (this.#closed) return
     this.#closed = true
+    this.#backpressure.close()
     this.#stopStall()
     for (const { datum, reject } of this.#waiting) reject(this.#refusal(datum))
     this.#waiting.clear()
@@ -164,18 +177,16 @@ export class Fanout {
   #take(datum: unknown, bytes: Uint8Array, canWait: boolean): boolean {
     const downstreams = this.#downstreams
     const matching = this.#selective ? downstreams.filter((downstream) => downstream.matches?.(datum) ?? true) : downstreams
-    if (!this.#options.neverWaits) {
-      if (!mayTake(this.#options.lagging, matching)) return false
-      if (canWait && matching.length > 1 && this.#waitsInGrace(matching)) return false
-    }
+    if (!allHaveRoom(matching) && !this.#mayPass(matching, canWait)) return false
+    this.#options.watchers.show(datum, bytes)
     if (matching.length === 0) {
       this.#countMissed(datum)
       this.#options.undelivered(datum)
       return true
     }
-    // With `lagging: 'wait'`, each subscription keeps the item in memory until its consumer acknowledges it. Store the
+    // A subscription that can be resumed keeps the item in memory until its consumer acknowledges it. Store the
     // item compactly in a pooled buffer here, so that all subscriptions share one copy instead of making their own.
-    const item = this.#options.lagging === 'wait' ? this.#slabs.adopt(bytes) : bytes
+    const item = isLossless(this.#options.lagging) ? this.#slabs.adopt(bytes) : bytes
     for (const downstream of matching) if (!downstream.push(item)) this.#lag(downstream)
     // Count the datum as missed by the absent consumers. This must come after the loop above,
     // which may just have disconnected more of them.
@@ -183,6 +194,14 @@ export class Fanout {
     this.datums += 1
     this.bytes += bytes.length
     return true
+  }
+
+  /** Whether a datum is accepted although some of its consumers have no room. */
+  #mayPass(matching: readonly Downstream[], canWait: boolean): boolean {
+    const { lagging, neverWaits } = this.#options
+    if (neverWaits) return true
+    if (lagging === 'backpressure') return this.#backpressure.mayPass(matching, canWait)
+    return mayTake(lagging, matching) && !(canWait && matching.length > 1 && this.#waitsInGrace(matching))
   }
 
   /**
@@ -299,6 +318,11 @@ export class Fanout {
   }
 }
 
+function allHaveRoom(consumers: readonly Downstream[]): boolean {
+  for (const consumer of consumers) if (!consumer.hasRoom) return false
+  return true
+}
+
 /** The only property of a subscription that `mayTake` needs: whether its queue has room. */
 export interface HasRoom {
   readonly hasRoom: boolean
@@ -312,7 +336,7 @@ export interface HasRoom {
  * - Otherwise it is enough that one queue has room. The consumers whose queues are full then miss the datum or are
  *   disconnected.
  */
-export function mayTake(lagging: Lagging, matching: readonly HasRoom[]): boolean {
+export function mayTake(lagging: Exclude<Lagging, 'backpressure'>, matching: readonly HasRoom[]): boolean {
   const needsAll = lagging === 'wait'
   for (const consumer of matching) {
     if (consumer.hasRoom !== needsAll) return !needsAll

@@ -1,17 +1,27 @@
+import type { PeerId } from '@mosaik/core'
+import type { PeerEntry } from '@mosaik/discovery'
 import type { StreamsContext } from '../context.ts'
+import { ConsumerDistance } from './consumer-distance.ts'
+import { isWatcher } from './watchers.ts'
 
-/** Longest hold for known consumers, ms. They may have died, or may refuse the producer. */
+/** Longest hold for known consumers that are nearby, ms. They may have died, or may refuse the producer. */
 const HOLD_MS = 1_000
 /** Longest hold on a node that is joining its network, ms. Its consumers must first learn of the node, and dial it. */
 const JOINING_HOLD_MS = 3_000
+/** Round trips for which the hold lasts after the latest subscription. A consumer needs about seven to learn of a producer and subscribe. */
+const ROUND_TRIPS = 12
+/** Longest time by which distant consumers extend the hold, ms. */
+const MAX_EXTENSION_MS = 15_000
+/** Time after which the distance of the missing consumers is measured, ms. Nearby ones have subscribed by then. */
+const NEARBY_MS = 100
 /** Time in which a new node finds the others on its machine or its local network, ms. */
 const SEARCH_MS = 1_000
-/** Interval at which a joining node is looked at, ms. Discovery has no event for the end of its first contact. */
+/** Interval at which the hold is reviewed, ms. Discovery has no event for the end of its first contact. */
 const POLL_MS = 20
 
 interface NewProducer {
   readonly isOnline: boolean
-  missingPeers(): readonly string[]
+  missingPeers(): readonly PeerId[]
 }
 
 /**
@@ -23,7 +33,13 @@ export class FirstSends {
   readonly #producer: NewProducer
   readonly #hold: (isHeld: boolean) => void
   readonly #isJoining: boolean
-  /** Monotonic time at which the hold ends. A joining node sets it once the producer is online, however late that is. */
+  readonly #distance: ConsumerDistance
+  readonly #startedAt: number
+  /** Monotonic time of the latest subscription. */
+  #progressAt: number
+  /** The consumers that were still missing when the hold ended, each with its `startedAt`. */
+  readonly #late = new Map<PeerId, number>()
+  /** Monotonic time at which the hold ends for nearby consumers. A joining node sets it once the producer is online, however late that is. */
   #endsAt: number | undefined
   #cancelTimer = (): void => {}
   #isOver = false
@@ -33,6 +49,9 @@ export class FirstSends {
     this.#context = context
     this.#producer = producer
     this.#hold = hold
+    this.#distance = new ConsumerDistance(context)
+    this.#startedAt = clock.monotonic()
+    this.#progressAt = this.#startedAt
     this.#isJoining = discovery.isMakingContact === true || discovery.catalog.value.size === 0
     if (!this.#isJoining) this.#endsAt = clock.monotonic() + HOLD_MS
     hold(true)
@@ -42,11 +61,24 @@ export class FirstSends {
   /** Ends the hold unless a consumer may still be missing. Call it when the subscriptions have changed. */
   review(): void {
     if (this.#isOver || (this.#endsAt === undefined && !this.#producer.isOnline)) return
-    if (!this.#mayFindPeers && this.#producer.missingPeers().length === 0) return this.end()
+    const missing = this.#producer.missingPeers()
+    if (!this.#mayFindPeers && missing.length === 0) return this.end()
     const { clock } = this.#context
-    const left = (this.#endsAt ??= clock.monotonic() + JOINING_HOLD_MS) - clock.monotonic()
+    const now = clock.monotonic()
+    this.#endsAt ??= now + JOINING_HOLD_MS
+    if (now >= this.#startedAt + NEARBY_MS) this.#distance.measure(missing)
+    const left = this.#extend(this.#endsAt, now) - now
+    if (left <= 0) return this.#giveUp(missing)
     this.#cancelTimer()
-    this.#cancelTimer = this.#isJoining && left > POLL_MS ? clock.after(POLL_MS, () => this.review()) : clock.after(left, () => this.end())
+    this.#cancelTimer = clock.after(Math.min(left, POLL_MS), () => this.review())
+  }
+
+  /** Notes a subscription. Returns true if the hold has waited for this consumer in vain. */
+  onSubscribed({ peerId, startedAt }: PeerEntry): boolean {
+    this.#progressAt = this.#context.clock.monotonic()
+    const isLate = this.#late.get(peerId) === startedAt
+    this.#late.delete(peerId)
+    return isLate
   }
 
   end(): void {
@@ -54,6 +86,21 @@ export class FirstSends {
     this.#isOver = true
     this.#cancelTimer()
     this.#hold(false)
+  }
+
+  /** Returns the monotonic time at which the hold ends, given the distance of the consumers. */
+  #extend(endsAt: number, now: number): number {
+    const { roundTripMs, awaitsNewcomer } = this.#distance
+    const needed = Math.max(this.#progressAt + ROUND_TRIPS * roundTripMs, awaitsNewcomer ? now + POLL_MS : 0)
+    return Math.min(Math.max(endsAt, needed), endsAt + MAX_EXTENSION_MS)
+  }
+
+  #giveUp(missing: readonly PeerId[]): void {
+    for (const peerId of missing) {
+      const entry = this.#context.entryOf(peerId)
+      if (entry !== undefined && !isWatcher(this.#context, entry)) this.#late.set(peerId, entry.startedAt)
+    }
+    this.end()
   }
 
   get #mayFindPeers(): boolean {

@@ -22,7 +22,7 @@ export class LossReport {
     const value = (this.reported = this.#total) - since
     const peers = [...this.#latest].filter(([, total]) => total > since).map(([peer]) => peer)
     if (value === 0) return undefined
-    const message = `${value} items of ${stream} were not delivered to, or not confirmed by, ${peers.join(', ')}, because the consumer was too slow, was cut off or has left; check that it runs and reads, or use a Topic if no item may be lost`
+    const message = `${value} items of ${stream} were not delivered to, or not confirmed by, ${peers.join(', ')}, because the consumer was too slow, was cut off or has left; check that it runs and reads, or use a Topic if no item may be lost (see docs/recipes/devices.md)`
     return new MosaikError('ERR_UNDELIVERED', message, { value })
   }
 }

@@ -3,6 +3,7 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { Matcher } from '../../logic/criteria.ts'
 import type { ItemPosition } from '../../wire/messages.ts'
 import type { StreamsContext } from '../context.ts'
+import type { Standstill } from './standstill.ts'
 import type { LossReport } from './loss-report.ts'
 
 /** Maximum number of disconnected subscriptions whose missed items are counted. Beyond it, the oldest is forgotten. */
@@ -20,6 +21,16 @@ interface EndedSubscription {
   readonly lag: number | undefined
   /** False after a refusal. The producer then owes nothing, and only the consumer counts its missed items if it returns. */
   readonly isOwed: boolean
+  readonly standstill: Standstill | undefined
+}
+
+/** How a new subscription continues the consumer's previous one. */
+export interface Continuation {
+  /** The position of its first item. */
+  readonly from: ItemPosition
+  /** Number of items that the consumer has missed for being slow. */
+  readonly lag: number
+  readonly standstill?: Standstill | undefined
 }
 
 interface Absence extends EndedSubscription {
@@ -107,17 +118,15 @@ export class MissedItems {
     }
   }
 
-  /**
-   * Stops counting for this key, and returns the position at which its new subscription begins. `lag` is the number of
-   * items that the consumer has missed for being slow.
-   */
-  end(key: string, hasFilter: boolean): { readonly from: ItemPosition; readonly lag: number } {
+  /** Stops counting for this key, because it has a new subscription. */
+  end(key: string, hasFilter: boolean): Continuation {
     const absence = this.#absent.get(key)
     this.#absent.delete(key)
     if (absence !== undefined && absence.withheld > 0) this.#losses.add(absence.entry.peerId, absence.withheld)
     const lag = absence?.lag === undefined ? 0 : absence.lag + absence.missed
-    if (!hasFilter) return { from: { ...this.#all }, lag }
+    const standstill = absence?.standstill?.isSpent === true ? absence.standstill : undefined
+    if (!hasFilter) return { from: { ...this.#all }, lag, standstill }
     const { series, index } = absence?.position ?? this.#context.newSeries()
-    return { from: { series, index: index + (absence?.missed ?? 0) }, lag }
+    return { from: { series, index: index + (absence?.missed ?? 0) }, lag, standstill }
   }
 }

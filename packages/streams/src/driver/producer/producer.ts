@@ -1,5 +1,5 @@
 import { type CloseReason, CloseReasons, type Link, type PeerId, type UniqueId, type WaitOptions, type Watch } from '@mosaik/core'
-import { abortable, createClosing, explained, logOnly, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
+import { abortable, createClosing, explained, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
 import { closeLimit, type StreamDefinitionParts, type ProducerSettings } from '../../config.ts'
 import type { StreamsContext } from '../context.ts'
@@ -10,6 +10,8 @@ import { Downstream, hasConsumerLeft, SUPERSEDED } from './downstream.ts'
 import { FirstSends } from './first-sends.ts'
 import { LossReport } from './loss-report.ts'
 import { MissedItems } from './missed-items.ts'
+import { ProducerWarnings } from './producer-warnings.ts'
+import { isWatcher, Watchers } from './watchers.ts'
 import { sendingStream } from '../web-streams.ts'
 import type { Matcher } from '../../logic/criteria.ts'
 import type { ChannelInfo, PeerCondition, Producer, Sent, Stats, StreamDef, StreamDescription, When } from '../../types.ts'
@@ -32,6 +34,9 @@ export interface ProducerParts {
 /** The close reason used when a consumer node restarts while its subscription is waiting to be resumed. */
 const RESTARTED: CloseReason = { ...CloseReasons.UnexpectedClose, detail: 'the consumer node has restarted' }
 
+/** The close reason of a disconnected consumer that gives its place under `maxConsumers` to a new one. */
+const DISPLACED: CloseReason = { ...CloseReasons.UnexpectedClose, detail: 'another consumer has taken its place while it was disconnected' }
+
 /** A subscribe request that has passed the rules and ticket checks. */
 export interface Admitted {
   readonly link: Link
@@ -51,6 +56,8 @@ export class StreamProducer implements Producer<unknown> {
   readonly #metrics: ProducerMetrics
   readonly #connectedPeers: ConnectedPeers
   readonly #fanout: Fanout
+  readonly #watchers = new Watchers()
+  readonly #warnings: ProducerWarnings
   readonly #onClose: (done: Promise<void>) => void
   readonly #withdraw: () => void
   #writable: WritableStream<unknown> | undefined
@@ -71,8 +78,6 @@ export class StreamProducer implements Producer<unknown> {
   readonly #losses = new LossReport()
   /** Monotonic time by which `close` must resolve. */
   #closesBy = Infinity
-  /** Whether the warning about a consumer with a different stream definition has already been logged. */
-  #hasWarnedOfTypes = false
   #errorWritable: (() => void) | undefined
 
   constructor({ context, definition, parts, settings, onClose }: ProducerParts) {
@@ -84,6 +89,7 @@ export class StreamProducer implements Producer<unknown> {
     this.#metrics = context.metrics.producer(this.id, definition.name)
     const what = `producer of ${definition.name}`
     const { clock, logger } = context
+    this.#warnings = new ProducerWarnings(logger, definition.name, settings)
     this.#missedItems = new MissedItems(context, this.#losses)
     this.#fanout = new Fanout({
       what,
@@ -93,6 +99,8 @@ export class StreamProducer implements Producer<unknown> {
       clock,
       missedItems: this.#missedItems,
       losses: this.#losses,
+      watchers: this.#watchers,
+      onBlocked: ({ channel }) => this.#warnings.blocked(channel.peerId),
       onDropped: (count) => this.#countDropped(count),
       isOnline: () => this.#connectedPeers.isOnline,
       undelivered: (datum) => this.#undelivered(datum),
@@ -140,18 +148,16 @@ export class StreamProducer implements Producer<unknown> {
 
   /** Returns the peers that consume this stream and may subscribe, but have not yet. */
   missingPeers(): PeerId[] {
-    const { downstreams } = this.#fanout
-    if (downstreams.length >= this.settings.maxConsumers) return []
-    const served = new Set(downstreams.map(({ channel }) => channel.peerId))
+    if (this.#placeHolders.length >= this.settings.maxConsumers) return []
+    const served = new Set(this.#subscriptions.map(({ channel }) => channel.peerId))
     const isMissing = (entry: PeerEntry): boolean => !served.has(entry.peerId) && this.#expects(entry)
     return [...this.#context.discovery.catalog.value].filter(isMissing).map(({ peerId }) => peerId)
   }
 
   /** Whether `missingPeers` lists this peer. */
   misses(entry: PeerEntry): boolean {
-    const { downstreams } = this.#fanout
-    if (downstreams.length >= this.settings.maxConsumers) return false
-    return this.#expects(entry) && !downstreams.some(({ channel }) => channel.peerId === entry.peerId)
+    if (this.#placeHolders.length >= this.settings.maxConsumers) return false
+    return this.#expects(entry) && !this.#subscriptions.some(({ channel }) => channel.peerId === entry.peerId)
   }
 
   describe(): StreamDescription {
@@ -239,7 +245,7 @@ export class StreamProducer implements Producer<unknown> {
 
   /** Ends all subscriptions of a closing producer at once. Their queued items count as dropped. */
   cutOff(): void {
-    for (const downstream of this.#fanout.downstreams) void this.#hangUp(downstream)
+    for (const downstream of this.#subscriptions) void this.#hangUp(downstream)
   }
 
   /**
@@ -254,12 +260,11 @@ export class StreamProducer implements Producer<unknown> {
    * Checks whether the producer can accept another subscription. An existing subscription with the same key (peer and
    * filter) is not counted, since the new one would replace it.
    */
-  hasCapacity(peerId: PeerId, key: string): 'yes' | 'no' | 'too many of this peer' {
-    const others = this.#fanout.downstreams.filter((downstream) => downstream.key !== key)
-    if (others.length >= this.settings.maxConsumers) return 'no'
-    return others.filter((downstream) => downstream.channel.peerId === peerId).length >= MAX_SUBSCRIPTIONS_PER_PEER
-      ? 'too many of this peer'
-      : 'yes'
+  hasCapacity(peer: PeerEntry, key: string): 'yes' | 'no' | 'too many of this peer' {
+    const others = this.#placeHolders.filter((downstream) => downstream.key !== key)
+    if (others.length >= this.settings.maxConsumers && !isWatcher(this.#context, peer)) return 'no'
+    const ofPeer = this.#subscriptions.filter((downstream) => downstream.key !== key && downstream.channel.peerId === peer.peerId)
+    return ofPeer.length >= MAX_SUBSCRIPTIONS_PER_PEER ? 'too many of this peer' : 'yes'
   }
 
   /**
@@ -268,21 +273,22 @@ export class StreamProducer implements Producer<unknown> {
    */
   admit({ link, entry, subscribe, matches, until }: Admitted): boolean {
     const key = subscriptionKey(entry.peerId, subscribe)
-    const old = this.#fanout.downstreams.find((downstream) => downstream.key === key)
+    const old = this.#subscriptions.find((downstream) => downstream.key === key)
     if (subscribe.resume !== undefined) {
       if (old?.resume(link, subscribe.resume, subscribe.credit) !== true) return false
       this.#admitted(old, until)
       return true
     }
     void old?.end(SUPERSEDED)
+    const subscription = { context: this.#context, metrics: this.#metrics, link, entry, key, matches, credit: subscribe.credit }
+    if (isWatcher(this.#context, entry)) {
+      this.#admitted(this.#watchers.add(subscription), until)
+      return true
+    }
+    if (this.#fanout.downstreams.length >= this.settings.maxConsumers)
+      this.#fanout.downstreams.find(({ connected }) => !connected)?.endIfSuspended(DISPLACED)
     const downstream = new Downstream({
-      context: this.#context,
-      metrics: this.#metrics,
-      link,
-      entry,
-      key,
-      matches,
-      credit: subscribe.credit,
+      ...subscription,
       bufferSize: this.settings.bufferSize,
       bufferBytes: this.settings.pubSub === undefined ? Infinity : WINDOW_BYTES,
       lagging: this.settings.lagging,
@@ -291,7 +297,7 @@ export class StreamProducer implements Producer<unknown> {
         onRoom: () => this.#fanout.settle(),
         onSuspended: () => this.#changed(),
         onEnded: (ended, reason, unsent) => {
-          if (reason.code === CloseReasons.ProtocolViolation.code) this.#warnOfTypeMismatch(ended, reason)
+          if (reason.code === CloseReasons.ProtocolViolation.code) this.#warnings.typeMismatch(ended.channel.peerId, reason)
           this.#remove(ended, reason, unsent)
         },
         onLost: (ended, reason, count) => this.#onLost(ended, reason, count),
@@ -314,7 +320,12 @@ export class StreamProducer implements Producer<unknown> {
    */
   dismiss(peerId: PeerId, subscribe: Subscribe, reason: CloseReason): void {
     const key = subscriptionKey(peerId, subscribe)
+    this.#warnings.onRefused(peerId, reason)
     for (const downstream of this.#fanout.downstreams) if (downstream.key === key) downstream.endIfSuspended(reason)
+  }
+
+  onConnected(peerId: PeerId): void {
+    this.#search.onConnected(peerId)
   }
 
   rejected(): void {
@@ -327,7 +338,7 @@ export class StreamProducer implements Producer<unknown> {
    */
   review(peerId: PeerId, entry: PeerEntry | undefined): void {
     let changed = false
-    for (const downstream of this.#fanout.downstreams) {
+    for (const downstream of this.#subscriptions) {
       if (downstream.channel.peerId !== peerId) continue
       if (entry === undefined) {
         void downstream.end({ ...CloseReasons.UnknownPeer, detail: 'the consumer has left the catalog' })
@@ -349,7 +360,7 @@ export class StreamProducer implements Producer<unknown> {
    */
   reviewRtts(): void {
     if (this.settings.rules.require.length === 0) return
-    for (const downstream of this.#fanout.downstreams) {
+    for (const downstream of this.#subscriptions) {
       const rtt = this.#context.rttOf(downstream.channel.peerId)
       if (rtt === downstream.seenRtt) continue
       downstream.seenRtt = rtt
@@ -359,14 +370,27 @@ export class StreamProducer implements Producer<unknown> {
 
   /** Drops the consumers that no longer pass. Returns the nodes that consume the stream and pass, but are not subscribed. */
   onPolicyChange(): PeerId[] {
-    for (const downstream of this.#fanout.downstreams) this.#checkPeer(downstream)
-    const served = new Set(this.#fanout.downstreams.map(({ channel }) => channel.peerId))
+    for (const downstream of this.#subscriptions) this.#checkPeer(downstream)
+    const served = new Set(this.#subscriptions.map(({ channel }) => channel.peerId))
     const catalog = this.#context.discovery.catalog.value
     return [...catalog, catalog.me]
       .filter(
         (entry) => entry.consumed?.has(this.id) === true && !served.has(entry.peerId) && this.#context.allows(this.settings.rules, entry),
       )
       .map(({ peerId }) => peerId)
+  }
+
+  /** The subscriptions of consumers and of watchers. */
+  get #subscriptions(): readonly Downstream[] {
+    const { downstreams } = this.#fanout
+    return this.#watchers.all.length === 0 ? downstreams : [...downstreams, ...this.#watchers.all]
+  }
+
+  /** The subscriptions that count for `maxConsumers`. */
+  get #placeHolders(): readonly Downstream[] {
+    const { downstreams } = this.#fanout
+    if (this.settings.lagging !== 'backpressure' || downstreams.length < this.settings.maxConsumers) return downstreams
+    return downstreams.filter(({ connected }) => connected)
   }
 
   #expects(entry: PeerEntry): boolean {
@@ -376,6 +400,8 @@ export class StreamProducer implements Producer<unknown> {
   #admitted(downstream: Downstream, until: number | 'never'): void {
     this.#search.forget(downstream.channel.peerId)
     this.#context.excusedPeers.add(downstream.channel.peerId)
+    this.#warnings.onSubscribed(downstream.channel.peerId)
+    if (this.#firstSends.onSubscribed(downstream.channel.entry) && this.#fanout.datums > 0) this.#warnings.late(downstream.channel.peerId)
     this.#metrics.accepted.add()
     this.#expireAt(downstream, until)
     this.#changed()
@@ -394,11 +420,12 @@ export class StreamProducer implements Producer<unknown> {
 
   #remove(downstream: Downstream, reason: CloseReason, unsent: number): void {
     if (!this.#fanout.downstreams.includes(downstream)) return
-    const { key, channel, matches, position } = downstream
+    const { key, channel, matches, position, standstill } = downstream
     const lag = reason.code === StreamCloseReasons.TooSlow.code ? unsent : undefined
     const isOwed = !hasConsumerLeft(reason)
-    if (isOwed || reason.code === StreamCloseReasons.NotAllowed.code)
-      this.#missedItems.begin(key, { entry: channel.entry, matches, position, lag, isOwed })
+    const isRefusal = reason.code === StreamCloseReasons.NotAllowed.code
+    if (isRefusal) this.#warnings.onRefused(channel.peerId, reason)
+    if (isOwed || isRefusal) this.#missedItems.begin(key, { entry: channel.entry, matches, position, lag, isOwed, standstill })
     this.#fanout.remove(downstream)
     this.#metrics.consumers.add(-1)
     this.#changed()
@@ -413,34 +440,8 @@ export class StreamProducer implements Producer<unknown> {
     this.#losses.add(channel.peerId, count)
     this.#missedItems.onLost(key)
     this.#countDropped(count)
-    if (this.#closing.hasBegun) return this.#warnOfLeftItems(channel.peerId, count)
-    this.#context.logger[this.settings.lagging === 'wait' && !hasConsumerLeft(reason) ? 'warn' : 'info'](
-      'the subscription of %s to %s has ended (%s), so %d unsent or unconfirmed items count as dropped; use a Topic if none may be lost',
-      channel.peerId,
-      this.#name,
-      reason.detail === undefined ? reason.name : logOnly(reason.detail),
-      count,
-    )
-  }
-
-  #warnOfLeftItems(peerId: PeerId, count: number): void {
-    this.#context.logger[this.settings.pubSub === undefined ? 'warn' : 'info'](
-      'the producer of %s has closed with %d items that %s has not received or not confirmed; await flush() before closing, and check that the consumer runs and reads',
-      this.#name,
-      count,
-      peerId,
-    )
-  }
-
-  #warnOfTypeMismatch({ channel }: Downstream, { detail, name }: CloseReason): void {
-    if (this.#hasWarnedOfTypes) return
-    this.#hasWarnedOfTypes = true
-    this.#context.logger.warn(
-      '%s cannot read what the producer of %s sends; give both nodes the same definition. Cause: %s',
-      channel.peerId,
-      this.#name,
-      logOnly(detail ?? name),
-    )
+    if (this.#closing.hasBegun) this.#warnings.leftAtClose(channel.peerId, count)
+    else this.#warnings.lost(channel.peerId, reason, count)
   }
 
   #changed(): void {
@@ -459,7 +460,7 @@ export class StreamProducer implements Producer<unknown> {
   /** Returns the warning for a send that has waited too long, or undefined if no send is waiting. */
   #describeStall(): string | undefined {
     if (!this.#fanout.isWaiting) return undefined
-    return `${this.#fanout.describeBlocker()}, and a send has waited for 10 s; a consumer needs the same name and version in defineStream, and must run on another node unless it sets includeLocal`
+    return `${this.#fanout.describeBlocker()}, and a send has waited for 10 s; ${this.#warnings.whyOffline()}`
   }
 
   #stopLateWarning(): void {
@@ -484,9 +485,9 @@ export class StreamProducer implements Producer<unknown> {
     this.#fanout.close()
     this.#connectedPeers.leave()
     this.#errorWritable?.()
-    for (const { peerId, missed } of this.#missedItems.untold) this.#warnOfLeftItems(peerId, missed)
+    for (const { peerId, missed } of this.#missedItems.untold) this.#warnings.leftAtClose(peerId, missed)
     await Promise.all(
-      this.#fanout.downstreams.map(async (downstream) => {
+      this.#subscriptions.map(async (downstream) => {
         await downstream.drain()
         await this.#hangUp(downstream)
       }),
