@@ -220,7 +220,9 @@ it("a consumer that has missed items is not advised to set lagging: 'wait' if th
     await producer.send(1)
     heal()
     await pass(30_000)
-    expect(warnings).toEqual([expect.stringMatching(/has missed 1 items .*use a Topic if none may be lost, or see docs\/recipes\/devices.md$/)])
+    expect(warnings).toEqual([
+      expect.stringMatching(/has missed 1 items .*use a Topic if none may be lost, or see docs\/recipes\/devices.md$/),
+    ])
   })
 })
 
