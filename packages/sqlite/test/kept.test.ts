@@ -2,8 +2,8 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { groupKey } from '@mosaik/raft'
-import { expect, it } from 'vitest'
+import { fileLog, groupKey } from '@mosaik/raft'
+import { expect, it, vi } from 'vitest'
 import { startCluster } from './cluster.ts'
 import { contents, sqlMachine, temporary } from './support.ts'
 
@@ -61,10 +61,11 @@ it(
   },
 )
 
-it('of repeated divergences the first is kept, and no weak query sees empty tables meanwhile', { tags: ['slow'] }, async () => {
+it('of repeated divergences the first three are kept, and no weak query sees empty tables meanwhile', { tags: ['slow'] }, async () => {
   const cluster = await startCluster(undefined, { latency: 20 })
   const [odd, other] = cluster.members
-  for (const value of ['first', 'second']) {
+  const kept = []
+  for (const value of ['first', 'second', 'third', 'fourth']) {
     await cluster.restart(odd)
     await cluster.write(odd, "INSERT INTO t VALUES ('all')")
     odd.machine.apply(`INSERT INTO t VALUES ('${value}')`, {})
@@ -72,10 +73,35 @@ it('of repeated divergences the first is kept, and no weak query sees empty tabl
       const { result } = await odd.group.query('SELECT v FROM t', { consistency: 'weak' }).catch(() => ({}))
       expect(result).not.toEqual([])
     }
-    expect(valuesIn(eventOf(odd, 'diverged').path)).toEqual(['all', 'first'])
+    kept.push(valuesIn(eventOf(odd, 'diverged').path).join())
     expect(await cluster.read(odd, 'SELECT v FROM t')).toEqual(await cluster.read(other, 'SELECT v FROM t'))
   }
-  expect(odd.groups.describe()[0].setAside).toHaveLength(1)
+  expect(kept).toEqual(['all,first', 'all,all,second', 'all,all,all,third', 'all,all,all,third'])
+  expect(odd.groups.describe()[0].setAside).toHaveLength(3)
+  expect(cluster.logged.join()).toContain('not kept, because 3 earlier ones are')
+})
+
+it('a second divergence keeps no file on a volume that the next fetch would then fill', { tags: ['slow'] }, async () => {
+  const volume = { device: 'own', size: 2 ** 30, free: 2 ** 29 }
+  const storage = ({ disk }) => fileLog('/log', { disk: { ...disk.mount(), space: () => Promise.resolve(volume) } })
+  const cluster = await startCluster(machineWith({}), { storage })
+  const [odd] = cluster.members
+  for (const value of ['first', 'second']) {
+    await cluster.restart(odd)
+    vi.spyOn(odd.machine, 'bytes', 'get').mockReturnValue(0.6 * volume.free)
+    await cluster.write(odd, "INSERT INTO t VALUES ('all')")
+    odd.machine.apply(`INSERT INTO t VALUES ('${value}')`, {})
+    await cluster.pass('8s')
+  }
+  expect(odd.groups.describe()[0].setAside.map(valuesIn)).toEqual([['all', 'first']])
+  expect(cluster.logged.join()).toContain('not kept, because the volume lacks the room')
+})
+
+it('converged() notices a difference in the commands since the last checkpoint', async () => {
+  const cluster = await startCluster()
+  await cluster.write(cluster.members[0], "INSERT INTO t VALUES ('all')")
+  cluster.members[1].machine.apply("INSERT INTO t VALUES ('odd')", {})
+  await expect(cluster.converged()).rejects.toThrow('different digests')
 })
 
 it('only a member without data needs the file of restore', async () => {

@@ -100,8 +100,8 @@ export function olderMember(s: Readonly<State>, level: number): PeerId | undefin
  * connection broke, and that may still be running.
  */
 function unbondedOlderMember(s: Readonly<State>, level: number): PeerId | undefined {
-  const { absences, options } = s
-  if ((options.maxLevel ?? MAX_LEVEL) < level) return options.me.peerId
+  const { absences, options, holdings } = s
+  if (Math.min(options.maxLevel ?? MAX_LEVEL, holdings?.maxLevel ?? MAX_LEVEL) < level) return options.me.peerId
   for (const [peerId, absence] of absences) if (mayRun(s, absence) && isOlder(absence, level)) return peerId
   return undefined
 }

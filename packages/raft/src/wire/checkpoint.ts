@@ -1,9 +1,11 @@
 /** The note of a checkpoint, and the parts in which a checkpoint is transferred. See docs/protocol/checkpoints.md. */
 import { createHash } from 'node:crypto'
 import { canonical, decodeCanonical } from '@mosaik/core'
+import { LEVELS } from '../logic/level.ts'
 import type { SnapshotMeta } from '../logic/snapshot/snapshot-meta.ts'
 import type { LineageId, Term } from '../logic/types.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
+import { sectionOfLevel } from './annex.ts'
 import { hashOf, readItemRecords, recordSize, writeRecord } from './chunks.ts'
 import { snapshotShape } from './message-codec.ts'
 import { bytes, count, incarnationShape, listOf, malformed, struct, toCanonical, uniqueIdShape, UnsupportedError } from './shape.ts'
@@ -55,6 +57,10 @@ export function decodeNote(note: Uint8Array): Note {
   const body = note.subarray(1 + HASH_BYTES)
   if (Buffer.compare(hashOf(body), note.subarray(1, 1 + HASH_BYTES)) !== 0) throw malformed('note: it does not match its hash')
   return noteShape(decodeCanonical(body), 'note')
+}
+
+export function levelOfNote({ sections }: Note): number {
+  return LEVELS.find((level) => (sections[sectionOfLevel(level)]?.length ?? 0) > 0) ?? 0
 }
 
 export function packSection(section: SnapshotSource): Uint8Array {

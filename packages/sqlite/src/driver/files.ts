@@ -1,4 +1,16 @@
-import { close, closeSync, existsSync, fdatasyncSync, fsyncSync, openSync, readSync, statSync, unlinkSync, writeFileSync } from 'node:fs'
+import {
+  close,
+  closeSync,
+  existsSync,
+  fdatasyncSync,
+  fsyncSync,
+  openSync,
+  readSync,
+  renameSync,
+  statSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { sep } from 'node:path'
 
 /** Number of bytes after which a growing file is synced, so that no sync blocks the event loop for long. */
@@ -43,6 +55,17 @@ export function removeDatabase(path: string): void {
     } finally {
       freeInBackground(fd)
     }
+  }
+}
+
+/** Renames a file over one that must exist. Windows replaces no open file, so only other systems free that in the background. */
+export function replaceFile(from: string, to: string): void {
+  const fd = openSync(to, 'r')
+  if (sep !== '/') closeSync(fd)
+  try {
+    renameSync(from, to)
+  } finally {
+    if (sep === '/') freeInBackground(fd)
   }
 }
 

@@ -1,18 +1,11 @@
 /** Runs SQLite's own check of a file's pages. A large file is checked on a thread of its own. */
-import { once } from 'node:events'
 import type { DatabaseSync } from 'node:sqlite'
-// oxlint-disable-next-line no-restricted-imports -- in virtual time, the caller sets `mustBlock`
-import { Worker } from 'node:worker_threads'
-import { withoutContext } from '@mosaik/core/internal'
 import { fileBytes } from './files.ts'
 import { CORRUPT_VTAB, DAMAGED, damageError, localFailure, sqlite } from './runtime.ts'
+import { needsThread, onThread, type ThreadOptions } from './threads.ts'
 
-/** Size up to which a check takes less time than the start of a thread. */
-const AT_ONCE_BYTES = 2 ** 20
 const CHECK = 'PRAGMA quick_check(1)'
 /**
- * The thread's program is text, so that bundlers need not find a file.
- *
  * SQLite checks single pages, the last ones first, and the kernel does not read ahead of that. So the program first reads a copy
  * in order. It reads only the end of a copy that would fill more than half of the memory that is left for the page cache.
  */
@@ -50,24 +43,18 @@ interface Finding {
   readonly errcode?: number
 }
 
-interface CheckOptions {
-  readonly signal: AbortSignal
-  readonly mustBlock?: boolean
+interface CheckOptions extends ThreadOptions {
   /** Whether this process has no connection to the file. Closing any descriptor of a file drops all of the process's locks on it. */
   readonly isCopy?: boolean
 }
 
 /** Rejects with a `damageError` if the file is malformed. */
-export async function checkFile(path: string, { signal, mustBlock = false, isCopy = false }: CheckOptions): Promise<void> {
-  if (mustBlock || fileBytes(path) <= AT_ONCE_BYTES) {
+export async function checkFile(path: string, options: CheckOptions): Promise<void> {
+  if (!needsThread(fileBytes(path), options)) {
     using db = new sqlite.DatabaseSync(path, { readOnly: true })
     return checkPages(db, path)
   }
-  const workerData = { path, isCopy }
-  const thread = withoutContext(() => new Worker(PROGRAM, { eval: true, workerData, execArgv: [], env: { NODE_NO_WARNINGS: '1' } }))
-  thread.on('error', () => {}) // `once` reports it, unless the caller has given up
-  const [finding] = (await once(thread, 'message', { signal }).finally(() => thread.unref())) as [Finding]
-  judge(finding, path)
+  judge(await onThread<Finding>(PROGRAM, { path, isCopy: options.isCopy }, options.signal), path)
 }
 
 /** Like `checkFile`, but blocks. */

@@ -126,7 +126,9 @@ it('below level 4, it logs only a limit that members of 0.10 read alike', () => 
 it('free pages let the state grow, but do not raise the limit', { tags: ['slow'] }, () => {
   const from = join(temporary(), 'app.db')
   using db = new DatabaseSync(from)
-  db.exec(`CREATE TABLE t (v); ${manyRows(5_000)}`)
+  // A file that cannot be converted keeps its free pages.
+  db.function('missing', { deterministic: true }, (value) => value)
+  db.exec(`CREATE TABLE t (v); CREATE TABLE other (v); CREATE INDEX odd ON other (missing(v)); ${manyRows(5_000)}`)
   const free = [1]
   return onVolumes({ size: 12, free, restore: { from } }, async ({ sql, terms }) => {
     await terms()

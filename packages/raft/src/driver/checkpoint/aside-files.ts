@@ -10,9 +10,12 @@ import { type Files, writeWhole } from './whole-file.ts'
 
 /** Interval at which a member looks whether an operator has removed its files, ms. */
 const LIST_MS = 10_000
-const NAME = /^(?:diverged|merged-[\w-]+)\.(?:backup|items)$/
+const NAME = /^(?:diverged(?:-\d+)?|merged-[\w-]+)\.(?:backup|items)$/
 const KEPT = "a %s replaces this member's state, which is set aside in %s. Take from it what the group lacks, and then delete it"
-const REPEATED = "a divergence replaces this member's state again. Only the state of the first one is kept, in %s"
+const REPEATED =
+  "a divergence replaces this member's state again, and that state is not kept, because %s. Take from the earlier files in %s what the group lacks, and then delete them"
+/** The names of the states that divergences have replaced. Each takes as much room as the state. */
+const DIVERGED = ['diverged', 'diverged-2', 'diverged-3']
 
 /** The states that a merge or a divergence has replaced. Only an operator removes them. */
 export class AsideFiles {
@@ -58,23 +61,38 @@ export class AsideFiles {
     this.#list().catch(() => {}) // the store reports a failing disk
   }
 
-  /** Keeps the machine's last checkpoint, which `meta` describes, and returns its path. Throws `ERR_STORAGE`. */
-  async add(cause: AsideCause, { lineage, index }: SnapshotMeta): Promise<string> {
-    const name = cause === 'divergence' ? 'diverged' : `merged-${shortId(lineage.id)}-${index}`
-    const path = `${this.#directory}/${name}.${this.#disk.hasBackups ? 'backup' : 'items'}`
-    const { logger } = this.#context.env
+  /**
+   * Keeps the machine's last checkpoint, which `meta` describes, and returns its path. If too many divergences have left a file, it
+   * returns that of an earlier one. `free` is the volume's free space in bytes. Throws `ERR_STORAGE`.
+   */
+  async add(cause: AsideCause, { lineage, index }: SnapshotMeta, free: number = Infinity): Promise<string> {
     try {
       await this.#list()
-      const isNew = !this.paths.includes(path)
-      if (isNew && !this.#disk.keepCheckpoint(path)) await this.#copy(path)
-      if (isNew || cause === 'merge') logger.warn(KEPT, cause, path)
-      else logger.warn(REPEATED, path)
-      await this.#list()
-      return path
+      if (cause === 'merge') return await this.#keep(cause, this.#pathOf(`merged-${shortId(lineage.id)}-${index}`))
+      const all = DIVERGED.map((name) => this.#pathOf(name))
+      const earlier = all.findLast((path) => this.paths.includes(path))
+      const next = all.find((path) => !this.paths.includes(path))
+      // The volume must still take the state that this member fetches, and leave as much for the next fetch.
+      const hasRoom = earlier === undefined || free >= 2 * this.#disk.bytes
+      if (next !== undefined && hasRoom) return await this.#keep(cause, next)
+      const why = next === undefined ? `${all.length} earlier ones are` : 'the volume lacks the room'
+      this.#context.env.logger.warn(REPEATED, why, this.#directory)
+      return earlier as string
     } catch (error) {
       if (MosaikError.is(error)) throw error
-      throw storageError(`this member keeps its state, because it cannot set it aside in ${path}: ${thrownText(error)}`, error)
+      throw storageError(`this member keeps its state, because it cannot set it aside in ${this.#directory}: ${thrownText(error)}`, error)
     }
+  }
+
+  #pathOf(name: string): string {
+    return `${this.#directory}/${name}.${this.#disk.hasBackups ? 'backup' : 'items'}`
+  }
+
+  async #keep(cause: AsideCause, path: string): Promise<string> {
+    if (!this.paths.includes(path) && !this.#disk.keepCheckpoint(path)) await this.#copy(path)
+    this.#context.env.logger.warn(KEPT, cause, path)
+    await this.#list()
+    return path
   }
 
   async #copy(path: string): Promise<void> {

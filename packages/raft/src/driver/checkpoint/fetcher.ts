@@ -10,6 +10,7 @@ import { checkFit, type DiskRoom } from '../state/disk-room.ts'
 import { SnapshotFetcher } from '../state/fetcher.ts'
 import { type FetchCallbacks, installFailure } from '../state/state-keeper.ts'
 import type { SnapshotCounts } from '../status/metrics.ts'
+import type { Conversion } from './conversion.ts'
 import { type Damage, isDamage } from './damage.ts'
 import type { GuardedDisk } from './guarded-disk.ts'
 import { IncomingTransfer } from './incoming.ts'
@@ -34,6 +35,7 @@ interface Fetch {
 interface FetcherParts {
   readonly disk: GuardedDisk
   readonly damage: Damage
+  readonly conversion: Conversion
   readonly room: DiskRoom
   readonly counts: SnapshotCounts
 }
@@ -134,7 +136,7 @@ export class CheckpointFetcher {
     const { env } = this.#context
     fetch.fetcher?.stop()
     try {
-      await this.#parts.damage.verify('received', signal)
+      await this.#parts.damage.verify('received', signal, fetch.transfer.level)
     } catch (error) {
       if (this.#fetch !== fetch) return
       if (!isDamage(error)) throw env.machine.failure('checking a received checkpoint', error)
@@ -142,6 +144,7 @@ export class CheckpointFetcher {
       this.#tellSource(fetch, DAMAGED_PART)
       return this.#giveUp(fetch)
     }
+    if (this.#fetch === fetch) await this.#parts.conversion.convert('received', signal)
     if (this.#fetch !== fetch) return
     this.stop()
     this.#failedSources.clear()

@@ -1,11 +1,14 @@
 import { type Clock, MosaikError } from '@mosaik/core'
 import { assert } from '@mosaik/core/internal'
 import { type CheckpointBackup, type CheckpointView, type DiskStateMachine, isOnDisk } from '../../disk-machine.ts'
+import type { SnapshotMeta } from '../../logic/snapshot/snapshot-meta.ts'
 import type { AgreedTime } from '../../machine.ts'
 import { thrownText } from '../../storage/errors.ts'
 import type { SnapshotItem, SnapshotReceiver } from '../../types.ts'
+import { decodeNote, levelOfNote } from '../../wire/checkpoint.ts'
 import type { GuardedMachine } from '../machine/guarded-machine.ts'
 import { synchronous } from '../machine/synchronous.ts'
+import { rootOf } from '../state/chunked-state.ts'
 
 const READING = 'reading its checkpoint'
 const INSTALLING = 'installing a checkpoint'
@@ -21,6 +24,7 @@ export class GuardedDisk {
   readonly #guard: GuardedMachine
   /** The open views. The set is replaced along with the state. */
   #views = new Set<CheckpointView>()
+  #note: Uint8Array | undefined
 
   constructor(guard: GuardedMachine) {
     assert(isOnDisk(guard.unguarded), 'only a machine on disk has checkpoints')
@@ -40,6 +44,7 @@ export class GuardedDisk {
     const recover = (): Uint8Array | undefined => (isDamaged ? this.#machine.recover(directory, true) : this.#machine.recover(directory))
     const note = this.#guarded(`opening ${directory}`, () => synchronous('recover', recover()))
     this.isOpen = true
+    this.#note = note
     this.#guard.hasChanges = note === undefined
     return note
   }
@@ -56,6 +61,20 @@ export class GuardedDisk {
     const { engine } = this.#machine
     // An earlier machine may use this name for something else.
     return typeof engine === 'string' ? engine.slice(0, MAX_ENGINE).toWellFormed() : undefined
+  }
+
+  /** The level of the machine's last checkpoint. */
+  get level(): number {
+    return this.#note === undefined ? 0 : levelOfNote(decodeNote(this.#note))
+  }
+
+  /**
+   * Returns the `meta` of the checkpoint that has just been written or opened, with the root that members compare. The root in its
+   * note cannot cover the row sum, which is known only once that note is written.
+   */
+  compared(meta: SnapshotMeta): SnapshotMeta {
+    const rowSum = this.#machine.levelHooks?.rowSum?.()
+    return rowSum === undefined ? meta : { ...meta, root: rootOf(Buffer.from(`${meta.root} ${rowSum}`)) }
   }
 
   get hasBackups(): boolean {
@@ -82,6 +101,7 @@ export class GuardedDisk {
   checkpoint(note: Uint8Array): void {
     this.#guarded('writing a checkpoint', () => synchronous('checkpoint', this.#machine.checkpoint(note)))
     this.#guard.hasChanges = false
+    this.#note = note
   }
 
   /** Returns whether the machine has discarded the changes since its last checkpoint. */

@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { LineageId } from '../../logic/types.ts'
 import type { SnapshotItem, SnapshotReceiver } from '../../types.ts'
-import { decodeHead, decodeNote, type Note, NOTE_SECTION, openPart, type TransferHead } from '../../wire/checkpoint.ts'
+import { decodeHead, decodeNote, levelOfNote, type Note, NOTE_SECTION, openPart, type TransferHead } from '../../wire/checkpoint.ts'
 import { Unchunker } from '../../wire/chunks.ts'
 import type { FetchProgress, Verdict } from '../state/fetcher.ts'
 import { ITEMS_PER_STEP } from '../state/installer.ts'
@@ -41,6 +41,10 @@ export class IncomingTransfer implements FetchProgress {
       this.#onHead(head)
     } else if (content.length === 0) this.total = Math.min(this.total as number, part - 1)
     return content
+  }
+
+  get level(): number {
+    return this.#note === undefined ? 0 : levelOfNote(this.#note)
   }
 
   get hasStaged(): boolean {

@@ -6,8 +6,16 @@ import type { DriverContext } from '../context.ts'
 import type { RecoveredMember } from '../state/state-keeper.ts'
 import { decodeStoredState, discardStore, encodeStoredSnapshot, encodeStoredState, restoreFrom, unreadable } from '../log/store.ts'
 import type { AsideFiles } from './aside-files.ts'
+import type { Conversion } from './conversion.ts'
 import { type Damage, isDamage } from './damage.ts'
 import type { GuardedDisk } from './guarded-disk.ts'
+
+interface RecoveryParts {
+  readonly machine: GuardedDisk
+  readonly damage: Damage
+  readonly aside: AsideFiles
+  readonly conversion: Conversion
+}
 
 /**
  * Opens the machine, and reads the store with the machine's checkpoint as its snapshot. The machine is always written
@@ -16,15 +24,15 @@ import type { GuardedDisk } from './guarded-disk.ts'
  */
 export async function recoverMember(
   context: DriverContext,
-  machine: GuardedDisk,
-  damage: Damage,
-  aside: AsideFiles,
+  { machine, damage, aside, conversion }: RecoveryParts,
+  signal: AbortSignal,
 ): Promise<RecoveredMember & { readonly note?: Uint8Array }> {
   const { store, background, logger } = context.env
   const directory = await makeDirectory(store)
   const onKilled = (): void => void machine.close().catch((error: unknown) => logger.warn('closing the machine failed: %o', error))
   const real = store.location?.disk.realDirectory?.(directory, onKilled) ?? directory
   await aside.open(real)
+  if (!damage.isStateLost && context.ended === undefined) await conversion.convert({ directory: real }, signal)
   const found = await openMachine(context, machine, damage, real)
   const note = found && readNote(found)
   const misfit = (why: string): Error =>
@@ -50,7 +58,7 @@ export async function recoverMember(
       if (note !== undefined && context.ended === undefined) machine.receiver().commit()
       return stored
     }
-    const { meta } = note
+    const meta = machine.compared(note.meta)
     const at = { term: meta.term, index: meta.index }
     const snapshot = { at, meta: encodeStoredSnapshot(noted.incarnation, meta), chunks: [] }
     const { hardState } = restored

@@ -36,7 +36,7 @@ export interface ExecutorContext extends DriverContext {
   readonly changes: ChangeLog
   /** Logs whether the member is ready, if that has changed. */
   logReadiness(): void
-  readonly life: { isUnloaded: boolean; unload(state: Readonly<State>): void; reload(): void }
+  readonly life: { isUnloaded: boolean; unload(state: Readonly<State>): void; reload(why?: string): void }
 }
 
 type KeeperEffect = Extract<Effect, { type: 'take-snapshot' | 'snapshot-settled' | 'log-start' | 'need-snapshot' | 'need-backup' }>
@@ -223,20 +223,29 @@ export class EffectExecutor {
   }
 
   #onDiverged({ peerId, index, isAlone = false, isSound }: Extract<Effect, { type: 'diverged' }>): void {
-    const { env, snapshots, state } = this.#context
-    env.metrics.count('raft.diverged')
+    const context = this.#context
+    const { env, snapshots, state } = context
+    const { repairs } = snapshots
     const failure = snapshots.onDiverged?.(index, isAlone)
-    if (failure !== undefined) return this.#context.fail(failure)
     const engines = state && explainEngines(state)
     const advice = engines === undefined ? env.machine.adviceOnState : `: ${engines}`
-    this.#context.rejoin(
-      {
-        ...CloseReasons.ProtocolViolation,
-        detail: `the member's log or state differs from the majority's at index ${index}${advice}`,
-      },
-      isSound === true,
-      { event: { type: 'diverged', peerId, index } },
-    )
+    const detail = `the member's log or state differs from the majority's at index ${index}${advice}`
+    const reason = { ...CloseReasons.ProtocolViolation, detail }
+    const event = { type: 'diverged', peerId, index } as const
+    if (repairs === undefined || state === undefined) {
+      env.metrics.count('raft.diverged')
+      return context.rejoin(reason, isSound === true, { event })
+    }
+    // A damaged file explains the difference. It is then repaired, and the member keeps its log and its vote.
+    const isCalledOff = async (): Promise<boolean> => {
+      const isDamaged = await repairs.explainsDifference(state.log.configuration, snapshots.signal)
+      if (context.ended !== undefined) return true
+      if (isDamaged) context.life.reload('its state is damaged')
+      else env.metrics.count('raft.diverged')
+      if (!isDamaged && failure !== undefined) throw failure
+      return isDamaged
+    }
+    context.rejoin(reason, isSound === true, { event, isCalledOff })
   }
 
   #apply(entries: readonly Span[]): Steps<void> | void {

@@ -3,6 +3,7 @@ import { check } from '@mosaik/core/internal'
 import { simWorld } from '@mosaik/core/testing'
 import type { SimWorld, Trace } from '@mosaik/core/testing'
 import { isOnDisk } from '../../disk-machine.ts'
+import { ROW_SUM_LEVEL } from '../../logic/level.ts'
 import { GroupHandle } from '../../group.ts'
 import { differenceOf, stateOf } from '../machine-state.ts'
 import { commonLeader, unsettledReasons } from './settled.ts'
@@ -20,6 +21,10 @@ import type {
 } from './types.ts'
 
 const POLL_MS = 20
+/** Time within which a checkpoint follows a change, ms. */
+const CHECKPOINT_MS = 3_000
+/** Time within which the members have compared it, ms. */
+const COMPARISON_MS = 1_000
 const WITHIN = '60s'
 /** Maximum number of bootstrap addresses that discovery accepts. */
 const MAX_BOOTSTRAP = 64
@@ -75,7 +80,11 @@ export class SimulatedGroup<M extends AnySimMachine> implements SimGroup<M> {
   }
 
   async converged(members?: readonly SimMember<M>[], options: SettledOptions = {}): Promise<ClusterMember<M>> {
-    const leader = await this.settled(members, options)
+    let leader = await this.settled(members, options)
+    if (awaitsCheckpoint(leader)) {
+      await this.#compareAtCheckpoint(leader, members ?? this.running)
+      leader = await this.settled(members, options)
+    }
     const compare = comparisonWith(leader)
     for (const member of members ?? this.running) {
       const difference = compare(member)
@@ -84,6 +93,16 @@ export class SimulatedGroup<M extends AnySimMachine> implements SimGroup<M> {
       throw new Error(`the state of ${member.name} differs from that of its leader ${leader.name} at index ${index}: ${difference}`)
     }
     return leader
+  }
+
+  /** Throws if the members' own comparison finds a difference, which they would then repair. */
+  async #compareAtCheckpoint(leader: SimMember<M>, members: readonly SimMember<M>[]): Promise<void> {
+    const seen = members.map(({ events }) => events.length)
+    const until = this.now + CHECKPOINT_MS
+    while (awaitsCheckpoint(leader) && this.now < until) await this.pass(POLL_MS)
+    await this.pass(COMPARISON_MS)
+    const odd = members.find(({ events }, i) => events.slice(seen[i]).some(({ type }) => type === 'diverged' || type === 'failed'))
+    if (odd !== undefined) throw new Error(`the state of ${odd.name} differs from that of the others: their changes have different digests`)
   }
 
   async add(options: SimMemberOptions<M> = {}): Promise<ClusterMember<M>> {
@@ -197,6 +216,11 @@ export class SimulatedGroup<M extends AnySimMachine> implements SimGroup<M> {
     if (place === undefined) throw new MosaikError('ERR_INVALID_OPTION', `member: ${member.name} does not belong to this group`)
     return place
   }
+}
+
+/** Whether a member has changes that its digest will cover only after the next checkpoint. */
+function awaitsCheckpoint<M extends AnySimMachine>({ group, machine }: SimMember<M>): boolean {
+  return isOnDisk(machine) && group.level >= ROW_SUM_LEVEL && (machine.levelHooks?.changedBytes?.() ?? 0) > 0
 }
 
 /** Returns a function that describes how a member's state differs from the leader's, if it does. */

@@ -1,0 +1,58 @@
+import { logOnly } from '@mosaik/core/internal'
+import type { FileWork, LevelHooks } from '../../disk-machine.ts'
+import type { DriverContext } from '../context.ts'
+
+const CONVERTS = 'this member converts its SQLite file for level 6, which needs room for a copy, and a few seconds for each GiB'
+const UNCONVERTED =
+  'this member serves its SQLite file unconverted, and keeps the group at level 5, because %s. It tries again at its next start'
+const NO_SUM = 'this member cannot add up the pages of its file, so no check finds a flipped bit there yet. It tries again later: %s'
+/** Time after which a member tries again to add up its pages, ms. */
+const RETRY_MS = 600_000
+
+/** A member on a simulated disk runs in virtual time. */
+export function fileWork({ env }: DriverContext, signal: AbortSignal): FileWork {
+  return { signal, mustBlock: env.store.location?.disk.realDirectory !== undefined }
+}
+
+/** Does the work on a whole file that `ROW_SUM_LEVEL` needs once: its conversion, and its first page sum. */
+export class Conversion {
+  readonly #context: DriverContext
+  /** Monotonic time before which no page sum begins. It is infinite while one runs. */
+  #sumAt = 0
+
+  constructor(context: DriverContext) {
+    this.#context = context
+  }
+
+  /** See `LevelHooks.convert`. */
+  async convert(what: Parameters<NonNullable<LevelHooks['convert']>>[0], signal: AbortSignal): Promise<void> {
+    const { machine, logger } = this.#context.env
+    try {
+      const converting = machine.levelHooks?.convert?.(what, fileWork(this.#context, signal))
+      if (converting === undefined) return
+      logger.info(CONVERTS)
+      const obstacle = await converting
+      if (obstacle !== undefined) logger.warn(UNCONVERTED, obstacle)
+    } catch (cause) {
+      signal.throwIfAborted()
+      throw machine.failure('converting its file', cause)
+    }
+  }
+
+  /** Must be called only while the machine is open. */
+  tick(now: number, signal: AbortSignal): void {
+    const { machine, logger } = this.#context.env
+    const summing = now < this.#sumAt ? undefined : machine.levelHooks?.addPageSum?.(fileWork(this.#context, signal))
+    if (summing === undefined) return
+    this.#sumAt = Infinity
+    const onSummed = (): void => {
+      this.#sumAt = 0
+      this.#context.wake()
+    }
+    const onFailed = (error: unknown): void => {
+      this.#sumAt = signal.aborted ? 0 : now + RETRY_MS
+      if (!signal.aborted) logger.warn(NO_SUM, logOnly(error))
+    }
+    summing.then(onSummed, onFailed)
+  }
+}

@@ -1,0 +1,124 @@
+/** Reads the pages of a SQLite file that has a pointer map: https://sqlite.org/fileformat2.html#pointer_map_or_ptrmap_pages */
+
+/** The kinds of entries in the pointer map. */
+const ENTRY = { root: 1, free: 2, firstOverflow: 3, laterOverflow: 4, branch: 5 } as const
+const ENTRY_BYTES = 5
+/** The kinds of b-tree pages that hold rows. The first two are those of a table without rowids. */
+export const PAGE = { indexInterior: 2, indexLeaf: 10, tableLeaf: 13 } as const
+/** SQLite never uses the page that has this byte. */
+const LOCK_BYTE = 2 ** 30
+/** SQLite's limit. It ends the walk through a damaged map. */
+const MAX_DEPTH = 20
+const RESERVED_BYTES_AT = 20
+
+/** A database at one commit. */
+export interface Image {
+  readonly pageSize: number
+  readonly pages: number
+  /** Fills `bytes` with a page. Pages count from 1. */
+  read(page: number, bytes: Uint8Array): void
+}
+
+/** Adds a word to a checksum. Both sums of a file depend on it, so it is a format. */
+export function mix(checksum: number, word: number): number {
+  const product = Math.imul(checksum ^ word, 0x85ebca6b)
+  return Math.imul(product ^ (product >>> 15), 0xc2b2ae35) ^ (product >>> 13)
+}
+
+/** The methods throw a `RangeError` for some malformed pages. */
+export class PageReader {
+  readonly image: Image
+  /** Size of a page without the bytes that are reserved at its end. */
+  readonly usable: number
+  readonly #maps = new Map<number, Buffer>()
+  readonly #bytes: Buffer
+  #loaded = 0
+
+  constructor(image: Image) {
+    this.image = image
+    this.#bytes = Buffer.alloc(image.pageSize)
+    this.usable = image.pageSize - this.load(1).readUInt8(RESERVED_BYTES_AT)
+  }
+
+  /** Returns a page's bytes, which the next call overwrites. */
+  load(page: number): Buffer {
+    if (this.#loaded !== page) this.image.read(page, this.#bytes)
+    this.#loaded = page
+    return this.#bytes
+  }
+
+  /** Returns the page of the pointer map that describes `page`, or that is `page`. */
+  mapOf(page: number): number {
+    const span = Math.floor(this.usable / ENTRY_BYTES) + 1
+    const map = Math.floor((page - 2) / span) * span + 2
+    return map === LOCK_BYTE / this.image.pageSize + 1 ? map + 1 : map
+  }
+
+  /** Whether a page belongs to a table or an index. */
+  isUsed(page: number): boolean {
+    const kind = this.#kindOf(page)
+    return kind !== ENTRY.free && kind !== 0
+  }
+
+  isOverflow(page: number): boolean {
+    const kind = this.#kindOf(page)
+    return kind === ENTRY.firstOverflow || kind === ENTRY.laterOverflow
+  }
+
+  parentOf(page: number): number {
+    const map = this.mapOf(page)
+    return this.#map(map).readUInt32BE(ENTRY_BYTES * (page - map - 1) + 1)
+  }
+
+  /** Returns the root of a page's b-tree, or the page itself if it is in none. */
+  rootOf(page: number): number {
+    let root = page
+    for (let depth = 0; depth < MAX_DEPTH && this.#kindOf(root) === ENTRY.branch; depth++) root = this.parentOf(root)
+    return root
+  }
+
+  /** Returns how much of a row of `length` bytes lies in its cell, on a page of that `kind`. */
+  localBytes(kind: number, length: number): number {
+    const { usable } = this
+    const most = kind === PAGE.tableLeaf ? usable - 35 : Math.floor(((usable - 12) * 64) / 255) - 23
+    if (length <= most) return length
+    if (length > this.image.pages * usable) throw new RangeError(`a row has ${length} bytes, which is more than its file`)
+    const least = Math.floor(((usable - 12) * 32) / 255) - 23
+    const fitted = least + ((length - least) % (usable - 4))
+    return fitted <= most ? fitted : least
+  }
+
+  #kindOf(page: number): number {
+    if (page === 1) return ENTRY.root
+    const map = this.mapOf(page)
+    if (page <= map || page > this.image.pages) return ENTRY.free
+    return this.#map(map)[ENTRY_BYTES * (page - map - 1)] as number
+  }
+
+  #map(map: number): Buffer {
+    let bytes = this.#maps.get(map)
+    if (bytes === undefined) {
+      bytes = Buffer.alloc(this.image.pageSize)
+      this.image.read(map, bytes)
+      this.#maps.set(map, bytes)
+    }
+    return bytes
+  }
+}
+
+/** Returns the pages whose share of a sum a commit may have changed, given those that it has `written`. */
+export function changedPages(before: PageReader, after: PageReader, written: Iterable<number>): Set<number> {
+  const changed = new Set<number>()
+  for (const page of written) {
+    if (after.mapOf(page) !== page) changed.add(page)
+    // SQLite frees a page without writing it.
+    else for (let each = page + 1; after.mapOf(each) === page; each++) if (before.isUsed(each) && !after.isUsed(each)) changed.add(each)
+  }
+  for (let page = after.image.pages + 1; page <= before.image.pages; page++) changed.add(page)
+  // SQLite can overwrite the end of a large row without writing its cell. The loop also visits the pages that it adds.
+  for (const page of changed) {
+    if (before.isOverflow(page)) changed.add(before.parentOf(page))
+    if (after.isOverflow(page)) changed.add(after.parentOf(page))
+  }
+  return changed
+}
