@@ -145,6 +145,20 @@ function itRunsOnDeno(project: Project): void {
     write(project, 'main.ts', program)
     expect(await runDocumented(project, 'deno run')).toBe('blocked\ntrue\n')
   })
+
+  it('Deno: SQLite refuses a text that it would cut, and iterate() throws the error of its statement', async () => {
+    const program = `
+      import { sqliteMachine } from 'mosaik/sqlite'
+      import { openTestSql } from 'mosaik/sqlite/testing'
+      console.log(await openTestSql().execute('SELECT ?', [String.fromCharCode(97, 0, 98)]).catch(({ name }) => name))
+      const read = (db, sql) => [...db.prepare(sql).iterate()].length
+      const machine = sqliteMachine({ name: 'rows', apply: read, query: read })
+      machine.recover(Deno.makeTempDirSync({ dir: '.', prefix: 'data-' }))
+      console.log(machine.query('VALUES (1), (2)'), machine.apply("SELECT json('1') UNION ALL SELECT json('{')", {}).message)
+      machine.close()`
+    write(project, 'main.ts', program)
+    expect(await runDocumented(project, 'deno run')).toMatch(/^RangeError\n.*2.* malformed JSON\n$/)
+  })
 }
 
 const JEST_FLAGS = `--runInBand --no-cache --no-watchman --testTimeout=${30_000 * TIME_FACTOR}`
