@@ -47,6 +47,7 @@ describe('a restart changes no outcome', () => {
   const outcomes = (schema, first, last) =>
     [false, true].map((restarts) => {
       const machine = opened(schema)
+      machine.save() // the first checkpoint opens the file again
       for (const sql of first) expect(machine.run(sql)).toBeUndefined()
       machine.save()
       if (restarts) machine.restart()
@@ -64,10 +65,11 @@ describe('a restart changes no outcome', () => {
     expect(restarted).toBe(running)
   })
 
-  it('if an index is dropped after its content', () => {
-    const schema = "CREATE TABLE posts (body); CREATE VIRTUAL TABLE search USING fts4 (content='posts')"
-    const drop = 'DROP TABLE posts; DROP TABLE search'
-    expect(outcomes(schema, ["INSERT INTO search (docid, body) VALUES (1, 'a')"], drop)).toEqual(['undefined', 'undefined'])
+  it.each([true, false])('if an index is dropped after its content, and a read has connected it: %s', (hasRead) => {
+    const machine = opened('')
+    machine.run("CREATE TABLE posts (body); CREATE VIRTUAL TABLE search USING fts4 (content='posts')")
+    if (hasRead) machine.query('SELECT * FROM search')
+    expect(machine.run('DROP TABLE posts; DROP TABLE search')).toBeUndefined()
   })
 })
 
