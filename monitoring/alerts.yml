@@ -62,6 +62,15 @@ groups:
           summary: '{{ $labels.name }} has failed on {{ $labels.instance }}, so calls fail there.'
           description: The log of the node and /readyz give the error. If the disk is full, make room, and the group continues by itself.
 
+      # A client only repeats what its replica says.
+      - alert: MosaikGroupFull
+        expr: mosaik_groups_state{role="member",state="full"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.name }} refuses writes that add data on {{ $labels.instance }}.'
+          description: A replica's memory or volume is full, and mosaik doctor says which. Remove data, or raise memoryLimit or enlarge the volume on every replica.
+
       - alert: MosaikSnapshotsSkipped
         expr: (mosaik_groups_snapshots_skipping > 0) * on (network, group) group_left (name) mosaik:group:name
         labels: { severity: critical }

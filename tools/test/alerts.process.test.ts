@@ -38,6 +38,10 @@ const steady = (series: string, name: string): Case => ({ series, bad: '0+1x120'
 
 const CASES: Readonly<Record<string, Case>> = {
   MosaikGroupFailed: { ...ofGroup('', '_x55 1 1 stale 1x60', '_x20 1 stale'), series: `mosaik_groups_failed{${GROUP},name="invoices"}` },
+  MosaikGroupFull: {
+    ...ofGroup('', '_x55 1x65', '_x20 1 stale'),
+    series: `mosaik_groups_state{${GROUP},name="invoices",role="member",state="full"}`,
+  },
   MosaikSnapshotsSkipped: once('mosaik_groups_snapshots_skipping'),
   MosaikDiskFilling: { ...ofGroup('mosaik_groups_disk_free_bytes', '50x50 9x70', '50x20 5 5 11x90'), name: '' },
   MosaikDiskShort: { ...ofGroup('mosaik_groups_disk_shortage', '0x50 1x70', '0x20 1 1 0x90'), name: '' },

@@ -6,13 +6,14 @@ import type { Network } from './types.ts'
 type Measured = Pick<Network, 'groups' | 'collections'>
 
 /**
- * Sets the gauges for readiness, failed groups, clients and disk space whenever the registry is read, until `signal` aborts. A
+ * Sets the gauges for readiness, the states of groups, clients and disk space whenever the registry is read, until `signal` aborts. A
  * group cannot report its own failure, because its series end with it.
  */
 export function reportHealth({ groups, collections }: Measured, isReady: () => boolean, signal: AbortSignal): void {
   const { metrics, networkId } = groups.endpoint
   const network = shortId(networkId)
   const measure = spaceMeter(groups)
+  const findStores = storeFinder(groups)
   const stopListening = groups.onTransition?.(() => {
     // Gives the first reader a value.
     stopListening?.()
@@ -32,8 +33,14 @@ export function reportHealth({ groups, collections }: Measured, isReady: () => b
     const failed = (groups.failures?.() ?? []).map(({ id, name }) =>
       scope.gauge('mosaik.groups.failed', { network, group: shortId(id), name: name ?? shortId(id) }),
     )
-    raised = [...(isReady() ? [ready] : []), ...failed, ...clientGauges({ groups, collections }, scope, network)]
+    raised = [
+      ...(isReady() ? [ready] : []),
+      ...failed,
+      ...stateGauges(groups, scope, network),
+      ...clientGauges({ groups, collections }, scope, network),
+    ]
     for (const gauge of raised) gauge.add(1)
+    findStores()
     for (const [id, { space }] of measure()) {
       if (space === undefined) continue
       scope.gauge('mosaik.groups.disk.free.bytes', { network, group: shortId(id) }).set(space.free)
@@ -49,6 +56,25 @@ export function reportHealth({ groups, collections }: Measured, isReady: () => b
     cancel?.()
     reset()
   })
+}
+
+/** Returns the gauges that count the items of the node's list of groups, once for each item. */
+function stateGauges(groups: Groups, scope: MetricsScope, network: string): Gauge[] {
+  return (groups.list?.() ?? []).map(({ id, name, role, state }) => {
+    const group = id === undefined ? '' : shortId(id)
+    return scope.gauge('mosaik.groups.state', { network, group, name: name ?? group, role, state })
+  })
+}
+
+/** Returns a function that starts to look for unopened stores. The next reader gets the result, so that none waits for a disk. */
+function storeFinder(groups: Groups): () => void {
+  let isFinding = false
+  return () => {
+    if (isFinding) return
+    isFinding = true
+    // A directory that cannot be read fails the groups that need it, and those report that.
+    void Promise.allSettled([groups.findStores?.()]).then(() => (isFinding = false))
+  }
 }
 
 /** Sets the gauges of the clients' lag, and returns the gauges that count clients, once for each client. */

@@ -104,6 +104,28 @@ it('a report keeps the lists that release 0.13 reads, without the store of a fai
   }),
 )
 
+it('the metrics give the state of each group', { tags: ['slow'] }, () => {
+  const story = async (service) => {
+    await service.restart(['r3'], { skips: true })
+    await service.stop('web')
+    const statesOn = (label) =>
+      Array.from(
+        service.nodes
+          .get(label)
+          .network.metrics.text()
+          .matchAll(/^mosaik_groups_state\{(.*)\} 1$/gm),
+        ([, labels]) => ['name', 'role', 'state'].map((name) => new RegExp(`${name}="(\\w+)"`).exec(labels)[1]).join(' '),
+      )
+    await service.pass(2)
+    statesOn('r3')
+    await TROUBLES['at the memory limit'](service)
+    await service.pass(10)
+    expect(new Set(statesOn('r1'))).toEqual(new Set(['shop member full', 'sql member serving', 'auction member serving']))
+    expect(statesOn('r3')).toContain('shop stored unopened')
+  }
+  return inService('shop', story, { memoryLimit: '2MiB' })
+})
+
 it('a node that withholds names has none in its list, and Locks are not full at the memory limit', { tags: ['slow'] }, () => {
   const story = async (service) => {
     const { world } = service

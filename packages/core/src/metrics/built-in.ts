@@ -29,6 +29,7 @@ const GAUGES = {
   'functions.calls.inflight': 'Calls whose implementation is running on this node.',
   'groups.info': 'Always 1. Its labels give the name and kind of a group, or of the collection that the group holds.',
   'groups.active': 'Groups that this node is a member of, including those of collections.',
+  'groups.state': '1 for each group that this node has open or stored. Its labels give the role and the state.',
   'groups.failed': '1 for each group that has failed on this node, until it works again or is closed.',
   'groups.clients': 'Clients that this replica serves.',
   'groups.clients.lag': 'Most entries that this replica has applied since its last message to one client.',

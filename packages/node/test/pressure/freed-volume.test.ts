@@ -1,4 +1,7 @@
+import { silentLogger } from '@mosaik/core'
 import { expect, it } from 'vitest'
+import { StoreVolume } from '../../../raft/src/driver/node/volume.ts'
+import { DISK } from '../../../raft/src/logic/disk-use.ts'
 import { defineMap, defineWorkQueue, fileLog } from '../../src/index.ts'
 import { simWorld } from '../../src/testing/index.ts'
 
@@ -60,3 +63,18 @@ it('writes work again before the next attempt at a snapshot, when all volumes ar
     expect(await writeFor(10)).toEqual([])
   }),
 )
+
+it('a volume stays full while a snapshot is being saved to it', async () => {
+  const clock = { monotonic: () => 0 }
+  const volume = new StoreVolume(clock, silentLogger)
+  const user = { held: 0, needed: 300e6, written: 0, unwritten: 0, reusable: 0, onUseChanged() {} }
+  const useWith = async (free) => {
+    await volume.measure({ space: async () => ({ size: 4e9, free }) })
+    return volume.use
+  }
+  volume.users.add(user)
+  expect(await useWith(470e6)).toBe(DISK.full)
+  Object.assign(user, { needed: 10e6, written: 290e6 })
+  expect(await useWith(180e6)).toBe(DISK.full)
+  expect(await useWith(2e9)).toBe(0)
+})

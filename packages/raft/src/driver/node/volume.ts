@@ -20,6 +20,8 @@ export interface VolumeUser {
   readonly held: number
   /** Bytes that its next snapshot will take, less those that a running save has written. */
   readonly needed: number
+  /** Bytes that a running save has written. */
+  readonly written: number
   /** Bytes that a running save has yet to write. */
   readonly unwritten: number
   /** Whether its state is a file of pages, which needs to know `roomStep`. */
@@ -46,6 +48,7 @@ export class StoreVolume {
   /** Undefined if the disk cannot report its space. */
   #space: StoreSpace | undefined
   #needed = 0
+  #written = 0
   #measuredAt = -Infinity
   #isMeasuring = false
   /** Bytes by which the logs have grown since the last measurement began. */
@@ -81,6 +84,7 @@ export class StoreVolume {
     const before = this.#sum('needed')
     this.#space = await spaceOf(store)
     this.#needed = Math.min(before, this.#sum('needed'))
+    this.#written = this.#sum('written')
     this.#review()
     return this.#space && this.#space.free - this.#sum('unwritten')
   }
@@ -95,7 +99,7 @@ export class StoreVolume {
     return `${fact}; remove data, or enlarge the volume`
   }
 
-  #sum(part: 'held' | 'needed' | 'unwritten' | 'reusable'): number {
+  #sum(part: 'held' | 'needed' | 'written' | 'unwritten' | 'reusable'): number {
     let sum = 0
     for (const user of this.users) sum += user[part]
     return sum
@@ -103,7 +107,11 @@ export class StoreVolume {
 
   #useWith(reusable: number): DiskUse {
     const space = this.#space && { ...this.#space, free: this.#space.free + reusable }
-    return space === undefined ? 0 : diskUseOf(space, this.#needed, this.use)
+    if (space === undefined) return 0
+    const use = diskUseOf(space, this.#needed, this.use)
+    if (use >= DISK.full || this.#measured < DISK.full) return use
+    // The progress of a save does not end a shortage, because the snapshot after it needs the same room again.
+    return diskUseOf(space, this.#needed + this.#written, this.use) >= DISK.full ? DISK.full : use
   }
 
   #review(): void {

@@ -81,7 +81,11 @@ export class DiskRoom implements VolumeUser {
       bytes === undefined
         ? stored + (state?.log.bytesBetween(state.snapshot?.index ?? 0, state.commit) ?? 0)
         : nextSnapshotBytes(stored, this.#stateBytes, bytes)
-    return Math.max(this.unwritten, next - (this.#save?.written ?? 0))
+    return Math.max(this.unwritten, next - this.written)
+  }
+
+  get written(): number {
+    return this.#save?.written ?? 0
   }
 
   get unwritten(): number {
