@@ -55,6 +55,7 @@ export type {
   Change,
   Collection,
   CollectionOptions,
+  CollectionTrace,
   Collections,
   Committed,
   Definition,

@@ -6,6 +6,7 @@ import { ofWrite } from '../host/handle.ts'
 import { type Attachment, describeMachine, type HandleOptions, OpenHandles } from '../host/open-handles.ts'
 import { isOnMember, type LocalCopy } from '../host/local-copy.ts'
 import { LeaseKeeper } from '../host/time/lease-keeper.ts'
+import { callChannel, traceCall } from '../host/tracing.ts'
 import { limitHistoryAge } from '../kinds/map/driver/history-age.ts'
 import type { CollectionDescription, DatabaseDescription } from '../types/collections.ts'
 import type { CollectionInfo, Database, DatabaseOptions, Transaction } from '../types/database.ts'
@@ -203,7 +204,11 @@ export class NodeDatabase extends OpenHandles implements Database {
     return listCollections(this.#replica.state.slots, (slot) => this.#slotReplicas.of(slot)?.replica.part?.hasCopy !== false)
   }
 
-  async fetchList(options?: CallOptions): Promise<readonly CollectionInfo[]> {
+  fetchList(options?: CallOptions): Promise<readonly CollectionInfo[]> {
+    return callChannel.hasSubscribers ? traceCall(this.#replica, 'fetchList', () => this.#fetchList(options)) : this.#fetchList(options)
+  }
+
+  async #fetchList(options: CallOptions | undefined): Promise<readonly CollectionInfo[]> {
     const { log } = this.#host
     this.assertOpen()
     if (log.client === undefined) return await log.read(options).then(() => this.list())
@@ -216,7 +221,8 @@ export class NodeDatabase extends OpenHandles implements Database {
   }
 
   drop(collection: Definition<unknown, unknown> | CollectionInfo | string, options?: CallOptions): Write<boolean> {
-    return ofWrite(this.#drop(collection, options))
+    if (!callChannel.hasSubscribers) return ofWrite(this.#drop(collection, options))
+    return ofWrite(traceCall(this.#replica, 'drop', () => this.#drop(collection, options)))
   }
 
   async #drop(given: Definition<unknown, unknown> | CollectionInfo | string, options: CallOptions | undefined): Write<boolean> {
@@ -226,7 +232,8 @@ export class NodeDatabase extends OpenHandles implements Database {
   }
 
   transaction<R>(body: (tx: Transaction) => R, options?: CallOptions): Write<R> {
-    return ofWrite(this.#transactions.run(body, options))
+    if (!callChannel.hasSubscribers) return ofWrite(this.#transactions.run(body, options))
+    return ofWrite(traceCall(this.#replica, 'transaction', () => this.#transactions.run(body, options)))
   }
 
   beforeClose(task: () => unknown): () => void {

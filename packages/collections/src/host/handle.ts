@@ -23,6 +23,7 @@ import type { Change, Collection, CollectionConditions, CollectionGroup, Committ
 import type { Execution } from './log.ts'
 import type { LocalCopy } from './local-copy.ts'
 import { LeaseKeeper } from './time/lease-keeper.ts'
+import { callChannel, traceCall } from './tracing.ts'
 
 /** Matches the names of write methods, both of Mosaik's collections and of JavaScript's own. */
 const WRITES =
@@ -307,7 +308,12 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   }
 
   /** Resolves with the result of `remote.answer` for the state after a strong read. It runs on this node if that has the state. */
-  protected async ask<A>(remote: KindRemote<State>, question: CanonicalValue, options: CallOptions | undefined): Promise<A> {
+  protected ask<A>(remote: KindRemote<State>, question: CanonicalValue, options: CallOptions | undefined): Promise<A> {
+    if (!callChannel.hasSubscribers) return this.#ask(remote, question, options)
+    return traceCall(this.replica, 'fetch', () => this.#ask(remote, question, options))
+  }
+
+  async #ask<A>(remote: KindRemote<State>, question: CanonicalValue, options: CallOptions | undefined): Promise<A> {
     const { replica } = this.#context
     this.#assertOpen()
     if (replica.part?.hasCopy !== false) await replica.log.read(options)
@@ -321,7 +327,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   protected send<R>(...call: [...Sendable<Commands>, given: unknown, options?: CallOptions | undefined, site?: CallSite]): Write<R>
   protected send<R>(method?: unknown, args?: unknown, given?: unknown, options?: unknown, site?: unknown): Write<R> {
     site ??= callSite(this.send, this.#context.replica.clock)
-    return ofWrite(this.#send<R>(method as string, args as unknown[], given, site as CallSite, options as CallOptions))
+    return ofWrite(this.#sendTraced<R>(method as string, args as unknown[], given, site as CallSite, options as CallOptions))
   }
 
   /** Called before a write is checked against the memory limit. */
@@ -330,6 +336,12 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   /** Passes the command of a write to the log. */
   protected submit(command: CollectionCommand, options: CallOptions | undefined): Execution {
     return this.#context.replica.submit(command, options)
+  }
+
+  #sendTraced<R>(method: string, args: readonly unknown[], given: unknown, site?: CallSite, options?: CallOptions): Promise<Committed<R>> {
+    // The command `transaction` carries a commit or a batch, whose calls have their own traces.
+    if (!callChannel.hasSubscribers || method === 'transaction') return this.#send(method, args, given, site, options)
+    return traceCall(this.replica, method, () => this.#send(method, args, given, site, options))
   }
 
   async #send<R>(method: string, args: readonly unknown[], given: unknown, site?: CallSite, options?: CallOptions): Promise<Committed<R>> {
@@ -359,7 +371,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
 
   async #sendAll<R>(method: string, items: Iterable<unknown>, nothing: () => R, options?: CallOptions): Promise<Committed<R>> {
     const list = [...items]
-    if (list.length > 0) return this.#send<R>(method, [list], list, callSite(this.sendAll, this.replica.clock), options)
+    if (list.length > 0) return this.#sendTraced<R>(method, [list], list, callSite(this.sendAll, this.replica.clock), options)
     options?.signal?.throwIfAborted()
     this.#assertOpen()
     const { replica } = this.#context
@@ -386,7 +398,8 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
       offline: (wait) => this.until('the collection to be offline', () => !replica.isOnline, wait),
       current: async (options) => {
         this.#assertOpen()
-        await replica.read(check.options('options', options))
+        const limits = check.options('options', options)
+        await (callChannel.hasSubscribers ? traceCall(replica, 'current', () => replica.read(limits)) : replica.read(limits))
         this.#assertOpen()
       },
       updated: (wait) => {

@@ -94,6 +94,7 @@ export class LocalCopy<State> {
   readonly name: string
   /** The name for logs and metrics. Other nodes can read those, so a collection with a secret has a short id instead. */
   readonly publicName: string
+  readonly kind: Subject<State>['kind']
   /** This node's id. */
   readonly peer: PeerId
   readonly clock: Clock
@@ -149,6 +150,7 @@ export class LocalCopy<State> {
     this.part = subject.part
     this.machine = machine
     this.name = name
+    this.kind = kind
     this.publicName = options.secret === undefined ? name : shortId(slot === undefined ? log.id : id)
     this.peer = endpoint.id
     this.clock = endpoint.clock

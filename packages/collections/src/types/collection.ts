@@ -170,3 +170,17 @@ export type Wrote<Method extends string, Detail, Result> = {
   readonly method: Method
   readonly result: Result
 } & { readonly [Name in keyof Detail]: Detail[Name] }
+
+/**
+ * The message of the tracing channel `mosaik.collections.call`, which surrounds a program's writes, transactions, strong reads and calls
+ * for locks. It has neither the call's keys nor its values, until the channel adds the `result` or the `error`.
+ */
+export interface CollectionTrace {
+  /** The name of the collection or the database, as logs show it. */
+  readonly name: string
+  /** The kind of the collection, such as `map`, or `database`. */
+  readonly kind: string
+  /** The method, such as `set` or `transaction`. All `fetch` methods of a collection appear as `fetch`, and `when.current` as `current`. */
+  readonly operation: string
+  readonly error?: unknown
+}

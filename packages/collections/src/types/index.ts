@@ -1,6 +1,6 @@
 export type { CellChange, CellReader, CellWriter, OnceChange, OnceReader, OnceWriter } from '../kinds/cell/types.ts'
 export type {
-  Change, Collection, CollectionConditions, CollectionGroup, CollectionOptions, Committed, Displaced, Lagged, Reset, Version, Write,
+  Change, Collection, CollectionConditions, CollectionGroup, CollectionOptions, CollectionTrace, Committed, Displaced, Lagged, Reset, Version, Write,
 } from './collection.ts' // prettier-ignore
 export type { CollectionDetails } from './details.ts'
 export type { AcquireOptions, HeldLock, LockHolder, LocksReader, LocksWriter } from '../kinds/locks/types.ts'

@@ -7,6 +7,7 @@ import { MAX_LOCK_NAME } from './machine.ts'
 import type { Change } from '../../types/collection.ts'
 import type { AcquireOptions, HeldLock, LockHolder, LocksReader, LocksWriter } from './types.ts'
 import { CollectionHandle } from '../../host/handle.ts'
+import { callChannel, traceCall } from '../../host/tracing.ts'
 
 type Holders = readonly LockHolder[]
 
@@ -78,7 +79,8 @@ export class LocksWriterHandle extends LocksReaderHandle implements LocksWriter 
       signal,
     }
     this.assertLeasable()
-    this.#requests ??= new LockRequests(this.replica, this.leases, this.closed)
-    return await this.#requests.acquire(given)
+    const requests = (this.#requests ??= new LockRequests(this.replica, this.leases, this.closed))
+    if (!callChannel.hasSubscribers) return await requests.acquire(given)
+    return await traceCall(this.replica, mayWait ? 'acquire' : 'tryAcquire', () => requests.acquire(given))
   }
 }

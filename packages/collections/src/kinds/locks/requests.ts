@@ -7,6 +7,7 @@ import type { HeldLock, LockHolder } from './types.ts'
 import { type Lease, type LeaseKeeper, wallTime } from '../../host/time/lease-keeper.ts'
 import { MAX_LOCK_LEASE_MS } from '../../host/logic/gate.ts'
 import { addListener, type LocalCopy, endsLeases } from '../../host/local-copy.ts'
+import { callChannel, traceCall } from '../../host/tracing.ts'
 
 /** The default timeout of `tryAcquire`, ms. */
 const TRY_TIMEOUT_MS = 15_000
@@ -307,7 +308,8 @@ export class GrantedLock implements HeldLock {
   release(): Promise<void> {
     if (this.#released !== undefined) return this.#released
     // The command leaves this node after the current task, so the signal aborts before anyone else can get the lock.
-    this.#released = this.#source.release()
+    const { replica, release } = this.#source
+    this.#released = callChannel.hasSubscribers ? traceCall(replica, 'release', release) : release()
     this.end(() => new MosaikError('ERR_CLOSED', `the lock ${this.#name} was released`))
     return this.#released
   }

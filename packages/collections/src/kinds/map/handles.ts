@@ -3,6 +3,7 @@ import { callSite, check, located, type OptionNames, warnUnknownOptions } from '
 import type { CallOptions } from '@mosaik/raft'
 import type { Execution } from '../../host/log.ts'
 import type { LocalCopy } from '../../host/local-copy.ts'
+import { callChannel, traceCall } from '../../host/tracing.ts'
 import { Contention } from '../../transactions/contention.ts'
 import { limitHistoryAge } from './driver/history-age.ts'
 import { LeasedEntries } from './driver/leased-entries.ts'
@@ -314,7 +315,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
         else tx.insert(key, next, lifetime)
         return tx.get(key)
       }
-      return this.#transact(body, key, options)
+      return this.#transact('update', body, key, options)
     })
   }
   transaction<R>(body: (tx: MapTransaction<K, V>) => R, options?: CallOptions): Write<R> {
@@ -324,7 +325,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
         const { get, set, remove } = this.transactional(drafts)
         return body({ get, set, delete: remove, insert: set, remove })
       }
-      return this.#transact(run, undefined, this.known(TRANSACTION, options))
+      return this.#transact('transaction', run, undefined, this.known(TRANSACTION, options))
     })
   }
 
@@ -369,11 +370,11 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
     this.#batches ??= new WriteBatches(this.replica, (args, limits) => this.send('transaction', args, undefined, limits, {}))
     // An open batch would overtake the held writes when they are released.
     const isAlone = contention.starvationGuard.isHolding || transactions.isInBody || this.closed.aborted
-    return ofWrite(
-      this.#batches.add(write, options, isAlone).catch((error: unknown) => {
-        throw error === options?.signal?.reason ? error : located(attachInput(error, given), site)
-      }),
-    )
+    const written = this.#batches.add(write, options, isAlone).catch((error: unknown) => {
+      throw error === options?.signal?.reason ? error : located(attachInput(error, given), site)
+    })
+    if (!callChannel.hasSubscribers) return ofWrite(written)
+    return ofWrite(traceCall(this.replica, write.value === undefined ? 'delete' : 'set', () => written))
   }
 
   /** Sends a write whose options have `ttl` or `lease`. */
@@ -395,13 +396,14 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
     return ofWrite(this.#leased.write(send, options?.signal))
   }
 
-  #transact<R>(body: (drafts: Drafts) => R, given: unknown, options: CallOptions | undefined): Write<R> {
+  #transact<R>(operation: string, body: (drafts: Drafts) => R, given: unknown, options: CallOptions | undefined): Write<R> {
     const { transactions, contention } = this.#drivers
     const commit: TransactionCall<R>['commit'] = ([part], limits, isRetry) => {
       if (isRetry) contention.retries.add(limits)
       return this.send<boolean>('transaction', part?.command.args ?? [], given, limits)
     }
-    return ofWrite(transactions.run({ options, site: callSite(this.#transact, this.replica.clock), closed: this.closed, body, commit }))
+    const call = { options, site: callSite(this.#transact, this.replica.clock), closed: this.closed, body, commit }
+    return ofWrite(callChannel.hasSubscribers ? traceCall(this.replica, operation, () => transactions.run(call)) : transactions.run(call))
   }
 
   #matcher(keys: readonly K[]): (text: string) => boolean {
