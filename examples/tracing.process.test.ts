@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { promisify } from 'node:util'
 import { SpanKind } from '@opentelemetry/api'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { TIME_FACTOR } from '../tools/test/time.ts'
@@ -30,15 +33,15 @@ function start(role: string, ...bootstrap: string[]) {
 }
 
 /** Draws the trace whose root has this name, one span per line. Only spans of that trace count as children. */
-function draw(name: string): string[] {
+function draw(name: string, all: readonly PrintedSpan[] = spans): string[] {
   const lines = (span: PrintedSpan): string[] => {
-    const children = spans.filter(({ traceId, parentId }) => traceId === span.traceId && parentId === span.spanId)
+    const children = all.filter(({ traceId, parentId }) => traceId === span.traceId && parentId === span.spanId)
     const below = children.toSorted((a, b) => a.name.localeCompare(b.name)).flatMap(lines)
     const peer = span.peer === undefined ? '' : ` with ${spans.find(({ node }) => node === span.peer)?.role}`
     const head = `${span.role}: ${SpanKind[span.kind]} ${span.name}${peer}${span.error === undefined ? '' : ' FAILED'}`
     return [head, ...below.map((line) => `  ${line}`)]
   }
-  return spans.filter((span) => span.name === name && span.parentId === undefined).flatMap(lines)
+  return all.filter((span) => span.name === name && span.parentId === undefined).flatMap(lines)
 }
 
 const purchase = (item: string): string[] => [
@@ -101,11 +104,32 @@ describe('the recipe for OpenTelemetry, in three processes', () => {
 
   it('continues a trace in its jobs, also in those of a transaction', () => {
     const jobs = ['tea', 'cups'].flatMap((item) => ['  stock: CONSUMER process parcels', `    stock: INTERNAL pack ${item}`])
-    expect(draw('ship')).toEqual(['shop: INTERNAL ship', ...jobs])
+    expect(draw('ship')).toEqual(['shop: INTERNAL ship', '  shop: CLIENT add parcels', ...jobs, '  shop: CLIENT transaction shop'])
   })
 
   it('creates no other traces or spans', () => {
     expect(new Set(spans.map(({ traceId }) => traceId)).size).toBe(26)
-    expect(spans).toHaveLength(21 * 8 + 7 + 4 + 2 * 2 + 5)
+    expect(spans).toHaveLength(21 * 8 + 7 + 4 + 2 * 2 + 7)
   })
+})
+
+it("shows a request's session, rate limit and SQL, without their keys and arguments", async () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'mosaik-tracing-'))
+  const words = ['--conditions=@mosaik/source', '--import', RECIPE, join(root, 'examples/tracing/test/web.ts'), directory.path]
+  const { stdout } = await promisify(execFile)(process.execPath, words, { timeout: TIMEOUT, killSignal: 'SIGKILL' })
+  const printed = stdout.match(/^\{.*/gm)?.map((line) => JSON.parse(line) as PrintedSpan) ?? []
+  expect(draw('GET /order', printed)).toEqual([
+    'web: INTERNAL GET /order',
+    '  web: CLIENT fetch sessions',
+    '  web: CLIENT increment rate-limits',
+    '  web: CLIENT SELECT',
+    '  web: CLIENT set sessions',
+    '  web: CLIENT TRANSACTION',
+    '    web: CLIENT INSERT',
+  ])
+  expect(printed.find(({ name }) => name === 'SELECT')?.attributes).toMatchObject({
+    'db.query.text': "SELECT json_extract('{}', ?)",
+    'error.type': 'SQLITE_ERROR',
+  })
+  expect(stdout).not.toContain('private')
 })

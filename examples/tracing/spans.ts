@@ -1,7 +1,8 @@
 import { subscribe, tracingChannel } from 'node:diagnostics_channel'
 import { context, propagation, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api'
 import type { Attributes, ContextManagementToken, Span } from '@opentelemetry/api'
-import type { CallError, CallTrace, JobTrace } from 'mosaik'
+import type { CallError, CallTrace, CollectionTrace, JobTrace } from 'mosaik'
+import type { SqlStatementTrace, SqlTransactionTrace } from 'mosaik/sqlite'
 
 const tracer = trace.getTracer('mosaik')
 
@@ -49,3 +50,41 @@ createSpans<JobTrace>('mosaik.jobs.run', SpanKind.CONSUMER, ({ name, id, attempt
     'mosaik.attempt': attempt,
   },
 ])
+
+const databaseSpans = new WeakMap<object, Span>()
+
+/** These spans have no key, no argument and no result. They also lack the message of an error, which may quote those. */
+function createDatabaseSpans<T extends { error?: unknown; transaction?: object | undefined }>(
+  channel: string,
+  describe: (call: T) => [string, Attributes],
+): void {
+  tracingChannel<T, T>(channel).subscribe({
+    start(call) {
+      const transaction = call.transaction && databaseSpans.get(call.transaction)
+      const parent = transaction === undefined ? context.active() : trace.setSpan(context.active(), transaction)
+      const [name, attributes] = describe(call)
+      databaseSpans.set(call, tracer.startSpan(name, { kind: SpanKind.CLIENT, attributes }, parent))
+    },
+    end() {},
+    error(call) {
+      const { code, name } = Object(call.error) as Partial<CallError>
+      const span = databaseSpans.get(call)
+      span?.setAttribute('error.type', typeof code === 'string' ? code : (name ?? '_OTHER'))
+      span?.setStatus({ code: SpanStatusCode.ERROR })
+    },
+    asyncStart() {},
+    asyncEnd: (call) => databaseSpans.get(call)?.end(),
+  })
+}
+
+// The stores of sessions, rate limits and caches are collections.
+createDatabaseSpans<CollectionTrace>('mosaik.collections.call', ({ name, operation }) => [
+  `${operation} ${name}`,
+  { 'db.system.name': 'mosaik', 'db.operation.name': operation, 'db.collection.name': name },
+])
+
+createDatabaseSpans<SqlTransactionTrace>('mosaik.sql.transaction', () => ['TRANSACTION', { 'db.system.name': 'sqlite' }])
+createDatabaseSpans<SqlStatementTrace>('mosaik.sql.statement', ({ statements }) => {
+  const operation = statements.length === 1 ? (/^\w+/.exec(statements[0] ?? '')?.[0].toUpperCase() ?? 'SQL') : 'BATCH'
+  return [operation, { 'db.system.name': 'sqlite', 'db.operation.name': operation, 'db.query.text': statements.join('; ') }]
+})

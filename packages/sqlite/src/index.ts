@@ -28,6 +28,8 @@ export type {
   SqlResultSet,
   SqlRow,
   SqlStatement,
+  SqlStatementTrace,
   SqlTransaction,
+  SqlTransactionTrace,
   SqlValue,
 } from './sql/types.ts'

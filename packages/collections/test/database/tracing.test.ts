@@ -15,7 +15,7 @@ it('traces each call of a program once, without its key or value', async () => {
   const [topic, queue] = [db.writer(defineTopic('events')), db.writer(defineWorkQueue('mails'))]
   await world.run(db.ready())
   tracingChannel('mosaik.collections.call').subscribe(subscribers)
-  onTestFinished(() => void tracingChannel('mosaik.collections.call').unsubscribe(subscribers))
+  onTestFinished(() => tracingChannel('mosaik.collections.call').unsubscribe(subscribers))
   const calls = {
     'stock map set': () => map.set('tea', 'green'),
     'stock map delete': () => map.delete('cups'),

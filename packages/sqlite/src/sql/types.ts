@@ -93,3 +93,22 @@ export interface SqlClient extends AsyncDisposable {
   /** Opens a closed client again, and returns it. */
   reconnect(): this
 }
+
+/** The message of the tracing channel `mosaik.sql.statement`, which surrounds each `execute`, `batch`, `executeMultiple` and `migrate`. */
+export interface SqlStatementTrace {
+  /** The text of each statement, without its arguments. */
+  readonly statements: readonly string[]
+  /** The message of the transaction that runs them, if that is traced. */
+  readonly transaction?: SqlTransactionTrace | undefined
+  /** The call's error. Its message may quote data. */
+  readonly error?: unknown
+}
+
+/** The message of the tracing channel `mosaik.sql.transaction`, which lasts from `transaction()` to the end of its commit or its rollback. */
+export interface SqlTransactionTrace {
+  readonly mode: SqlMode
+  /** How the transaction has ended, unless it has failed. */
+  readonly result?: 'commit' | 'rollback'
+  /** The error with which the transaction has failed to begin or to commit. */
+  readonly error?: unknown
+}

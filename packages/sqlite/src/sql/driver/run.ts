@@ -10,6 +10,7 @@ import { QUERY } from '../../logic/traits.ts'
 import { failureOf } from '../logic/errors.ts'
 import { MAX_RESULT_BYTES, replyRowBytes } from '../logic/reply-size.ts'
 import { emptyResult } from '../logic/result-sets.ts'
+import { SlowStatements } from './slow-statements.ts'
 import { NO_STATEMENT } from './statements.ts'
 import type { Outcome, ResultCell, Statement, StatementResult } from '../wire/messages.ts'
 
@@ -51,7 +52,17 @@ export function selectRows<Row>(connection: GuardedConnection, sql: string, ...v
 }
 
 /** Runs a statement to its end. Without a `tally`, it discards the rows. */
-export function runOne(connection: GuardedConnection, [sql, args, now, seed]: Statement, tally?: RowTally): StatementResult {
+export function runOne(connection: GuardedConnection, statement: Statement, tally?: RowTally): StatementResult {
+  const slow = SlowStatements.of(connection)
+  const began = slow?.begin() ?? 0
+  try {
+    return resultOf(connection, statement, tally)
+  } finally {
+    slow?.end(statement[0], began)
+  }
+}
+
+function resultOf(connection: GuardedConnection, [sql, args, now, seed]: Statement, tally: RowTally | undefined): StatementResult {
   if (sql === NO_STATEMENT) return emptyResult()
   const values = portableParameters(Array.isArray(args) ? args : [args])
   connection.setTime({ now, seed })
