@@ -27,3 +27,16 @@ it('runs in simGroup through a power cut and a wipe', { tags: ['slow'] }, async 
   }
   expect(member.machine.query(null)).toHaveLength(2)
 })
+
+it('the suite compares the rows at level 6, which include those of CREATE TABLE … AS', async () => {
+  let machines = 0
+  const differing = () => {
+    const own = ++machines
+    return sqliteMachine({ name: 'differing', apply: (db) => db.exec(`CREATE TABLE IF NOT EXISTS t AS SELECT ${own} AS v`), query() {} })
+  }
+  const cases = new Map()
+  const runner = { describe: (_, register) => register(), it: (name, run) => cases.set(name, run) }
+  stateMachineSuite('differing', () => ({ create: differing, command: () => null }), runner, { histories: 1, commands: 3 })
+  await expect(cases.get('the same commands make the same replies and the same state')()).rejects.toThrow('two machines differ')
+  await expect(cases.get('a restart returns to the last checkpoint and its note')()).rejects.toThrow('has another digest')
+})

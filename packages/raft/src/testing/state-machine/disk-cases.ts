@@ -15,9 +15,9 @@ export const diskCases: readonly DiskCase[] = [
   {
     name: 'a restart returns to the last checkpoint and its note',
     run: async (rig, at) => {
-      rig.compare(rig.fresh(), await rig.restart(rig.fresh(at)), 'a machine that restarted without a checkpoint')
+      rig.compareAndSave(rig.fresh(), await rig.restart(rig.fresh(at)), 'a machine that restarted without a checkpoint')
       const twice = rig.advance(rig.saved(rig.history.below(at)), at).checkpoint()
-      rig.compare(rig.saved(at), await rig.restart(rig.advance(twice)), 'a restarted machine')
+      rig.compareAndSave(rig.saved(at), await rig.restart(rig.advance(twice)), 'a restarted machine')
     },
   },
   {
@@ -29,7 +29,7 @@ export const diskCases: readonly DiskCase[] = [
       const commit = rig.advance(rig.saved(rig.history.below(at))).receive((await opening)(), position)
       const target = commit().checkpoint()
       rig.compare(rig.saved(at), target, 'a machine that received the view')
-      rig.compare(rig.saved(at), await rig.restart(target), 'a machine that received the view and restarted')
+      rig.compareAndSave(rig.saved(at), await rig.restart(target), 'a machine that received the view and restarted')
     },
   },
   {
@@ -51,7 +51,7 @@ export const diskCases: readonly DiskCase[] = [
       const [sender, target] = [rig.saved(rig.history.commands.length), rig.saved(at)]
       const commit = target.receive((await sender.view())(), sender.saved)
       rig.compare(rig.saved(at), target, 'a machine whose receiver has not committed')
-      rig.compare(rig.saved(at), await rig.restart(commit()), 'a machine that restarted after a commit')
+      rig.compareAndSave(rig.saved(at), await rig.restart(commit()), 'a machine that restarted after a commit')
     },
   },
   {
@@ -59,7 +59,7 @@ export const diskCases: readonly DiskCase[] = [
     run: async (rig, at) => {
       const target = rig.advance(rig.saved(at))
       target.receive((await rig.saved(at).view())())
-      rig.compare(rig.fresh(), target.receive([])(), 'the emptied machine')
+      rig.compareAndSave(rig.fresh(), target.receive([])(), 'the emptied machine')
     },
   },
   {
@@ -67,8 +67,9 @@ export const diskCases: readonly DiskCase[] = [
     needs: 'digest',
     run: (rig, at) => {
       const open = rig.saved(at)
-      const [digest, results] = [open.digest, rig.results(open)]
-      if (rig.results(rig.advance(open)) !== results && open.digest === digest) rig.history.fail(at, 'the later commands left it as it was')
+      const [digest, results] = [open.summedDigest(), rig.results(open)]
+      if (rig.results(rig.advance(open)) !== results && open.summedDigest() === digest)
+        rig.history.fail(at, 'the later commands left it as it was')
     },
   },
   {
@@ -80,8 +81,11 @@ export const diskCases: readonly DiskCase[] = [
       const backup = target.machine.openBackup?.(path)
       if (backup?.note === undefined || !haveSameBytes(backup.note, sender.note as Uint8Array))
         return rig.history.fail(at, 'its note differs')
-      target.commit(await backup.load(new AbortController().signal), sender.position).checkpoint()
-      rig.compare(sender, target, 'a restored machine')
+      target
+        .commit(await backup.load(new AbortController().signal), sender.position)
+        .rise()
+        .checkpoint()
+      rig.compareAndSave(sender.rise().checkpoint(), target, 'a restored machine')
     },
   },
 ]

@@ -8,11 +8,14 @@ import { History, type StateMachineBuilder, TestedMachine } from './harness.ts'
 
 /** Stands for every error that a machine returns, because members do not compare their texts. */
 const AN_ERROR = 'an error'
+/** Number of commands after which the rows of a machine with a row sum are compared. That takes a checkpoint, which is slow. */
+const COMMANDS_PER_SUM = 10
 
 /** Opens the machines of one command sequence, each in a temporary directory. */
 export class DiskRig {
   readonly history: History
   readonly #builder: StateMachineBuilder<SimDiskMachine>
+  readonly #length: number
   readonly #disk = simDisk({ seed: 1 })
   readonly #opened: OpenMachine[] = []
   #directories = 0
@@ -27,6 +30,7 @@ export class DiskRig {
       query: builder.query?.bind(builder),
     }
     this.#builder = builder
+    this.#length = length
     this.history = new History(rule, adapted as StateMachineBuilder<SimMachine>, seed, length)
   }
 
@@ -72,6 +76,12 @@ export class DiskRig {
     look(history.commands.length)
   }
 
+  /** Like `compare`, and then saves both, because only a checkpoint updates a row sum. */
+  compareAndSave(expected: OpenMachine, found: OpenMachine, what: string): void {
+    this.compare(expected, found, what)
+    if (expected.summedDigest() !== found.summedDigest()) this.history.fail(expected.position.commands, `${what} has another digest`)
+  }
+
   /** Returns the encoded results of all queries. */
   results(open: OpenMachine): string {
     const { history } = this
@@ -88,7 +98,7 @@ export class DiskRig {
   }
 
   #open(machine: SimDiskMachine, before?: OpenMachine): OpenMachine {
-    const open = new OpenMachine(machine, before?.directory ?? this.directory(), before?.saved)
+    const open = new OpenMachine(machine, before?.directory ?? this.directory(), before?.saved, this.#length)
     this.#opened.push(open)
     return open
   }
@@ -116,25 +126,47 @@ export class OpenMachine {
   readonly #views: CheckpointView[] = []
   #isClosed = false
 
-  constructor(machine: SimDiskMachine, directory: string, saved: StatePosition | undefined) {
+  /** `length` is the number of commands in the sequence. */
+  constructor(machine: SimDiskMachine, directory: string, saved: StatePosition | undefined, length: number) {
     const { name, version, rulesVersion, codecs } = machine
     this.machine = machine
     this.directory = directory
     this.saved = saved
     this.position = saved ?? INITIAL
     this.found = synchronous('recover', machine.recover(directory))
+    this.#useLevel(this.found === undefined)
+    const isSumDue = (commands: number): boolean => commands % COMMANDS_PER_SUM === 0 || commands === length
     this.plain = {
       ...{ name, version, rulesVersion },
       codecs: { ...codecs, reply: orError(codecs?.reply), result: orError(codecs?.result) },
       apply: (command, context) => this.#apply(command, context),
       query: (query) => this.#query(query),
-      snapshot: () => this.digest,
+      snapshot: () => (isSumDue(this.position.commands) ? this.summedDigest() : this.digest),
       install: () => {},
     } as SimMachine
   }
 
   get digest(): string {
     return Buffer.from(this.machine.digest?.() ?? []).toString('hex')
+  }
+
+  /** Returns a digest that covers the rows as they are now. A machine with a row sum writes a checkpoint for that. */
+  summedDigest(): string {
+    const { digest } = this
+    const rowSum = this.machine.levelHooks?.rowSum
+    if (rowSum === undefined) return digest
+    this.checkpoint()
+    return `${digest} ${rowSum()}`
+  }
+
+  /** Begins the row sum anew, as a group does that is new or restored. */
+  rise(): this {
+    this.#useLevel(true)
+    return this
+  }
+
+  #useLevel(isRise: boolean): void {
+    this.machine.levelHooks?.useRowSum?.(isRise)
   }
 
   get note(): Buffer | undefined {
@@ -158,7 +190,10 @@ export class OpenMachine {
   receive(items: readonly SnapshotItem[], position: StatePosition = INITIAL): () => this {
     const receiver = this.machine.receiver()
     for (let i = 0; i < items.length; i += 2) receiver.add(items.slice(i, i + 2))
-    return () => this.commit(receiver, position)
+    return () => {
+      this.commit(receiver, position).#useLevel(items.length === 0)
+      return this
+    }
   }
 
   commit(receiver: { commit(): void }, position: StatePosition): this {
