@@ -31,5 +31,6 @@ export function splitSnapshot(kind: string, snapshot: PackedItems, databaseTime?
   }
   const [items, extra] = [snapshot.subarray(0, end), snapshot.subarray(end)]
   if (extra.length === 0) return { count, items }
-  return formatOf(kind)?.select?.({ count, items, extra }, databaseTime) ?? { count, items, extra }
+  const whole = { count, items, extra }
+  return formatOf(kind)?.select?.(whole, databaseTime) ?? { ...whole, ...(databaseTime !== undefined && { databaseTime }) }
 }

@@ -18,10 +18,24 @@ export interface SplitSnapshot {
   readonly items: PackedItems
   /** For a Map, the input of `lifetimesOf`. For other kinds, the snapshot's sections. Missing if it would be empty. */
   readonly extra?: PackedItems
+  /** The replicated time of the database, ms, if `extra` has times that refer to it. */
+  readonly databaseTime?: number
   /** A Map's entries, including the leased ones. */
   readonly withLeased?: PackedItems
   /** Replaces the format's `overhead`, for a Map with limits. */
   readonly overhead?: number
+}
+
+/** What a backup has of a collection with times. */
+export interface SavedSnapshot extends Pick<SplitSnapshot, 'items' | 'databaseTime'> {
+  readonly extra: PackedItems
+}
+
+/** The time that has passed since a snapshot was saved. */
+export interface Downtime {
+  /** Wall-clock time of the backup, ms. */
+  readonly since: number
+  readonly ms: number
 }
 
 interface BaseFormat {
@@ -29,6 +43,8 @@ interface BaseFormat {
   readonly overhead: number
   /** Selects what a backup saves of a snapshot that has sections. Without this method, a backup saves all of them. */
   select?(snapshot: SplitSnapshot & { readonly extra: PackedItems }, databaseTime: number | undefined): SplitSnapshot
+  /** Returns a saved snapshot without the entries that have expired meanwhile, and with the waits that are left. */
+  afterDowntime?(saved: SavedSnapshot, downtime: Downtime): Pick<SplitSnapshot, 'items' | 'extra'>
 }
 
 /** The format of a kind that is restored entry by entry, through its ordinary writes. */
