@@ -3,6 +3,15 @@
  *
  * @module
  */
+import type * as Restoring from '../sql/restore.ts'
+
 export { checkedTokens } from '../http/driver/tokens.ts'
 export { masked, scriptStepOf, splitStatements, statementKind } from '../logic/sql-text.ts'
 export { QUERY } from '../logic/traits.ts'
+export { SQL_MACHINE_NAME } from '../sql/machine-name.ts'
+export type { SqlRestore } from '../sql/restore.ts'
+
+/** Loads the functions of a restore. Unlike the rest of this module, they need `node:sqlite`. */
+export function loadRestoring(): Promise<typeof Restoring> {
+  return import('../sql/restore.ts')
+}

@@ -1,6 +1,7 @@
 import { MosaikError, type PeerId, type WaitOptions } from '@mosaik/core'
 import { check, withoutContext } from '@mosaik/core/internal'
 import type { Groups } from '@mosaik/raft'
+import { discardAbandoned } from './driver/abandoned-files.ts'
 import { checkedIntMode, SqlCalls, type SqlGroup } from './driver/calls.ts'
 import { SqlHandle } from './driver/client.ts'
 import { evictDeparted } from './driver/departures.ts'
@@ -35,8 +36,10 @@ export function openSql(
     )
   if (groups.isStandalone === true && joining.quorum === undefined) joining.replicas ??= 1
   const { endpoint } = groups
-  const group = groups.join({ ...joining, name, copy, timingInId: false, machine: statementMachine(endpoint.clock) })
+  const machine = statementMachine(endpoint.clock)
+  const group = groups.join({ ...joining, name, copy, timingInId: false, machine })
   const calls = new SqlCalls(group as SqlGroup, endpoint, intMode, copy)
   if (copy) withoutContext(() => evictDeparted(calls, endpoint, group, (wait) => discovery.events(wait)))
+  if (copy) discardAbandoned(machine.staging, calls, endpoint, group)
   return new SqlHandle(() => group, calls, { network })
 }

@@ -98,7 +98,13 @@ export class GuardedDisk {
     return this.#guarded('hashing its changes', () => synchronous('digest', this.#machine.digest?.())) ?? new Uint8Array()
   }
 
+  /** See `LevelHooks.isRestored`. */
+  get isRestored(): boolean {
+    return this.#machine.levelHooks?.isRestored?.() === true
+  }
+
   checkpoint(note: Uint8Array): void {
+    if (this.isRestored) this.#closeViews()
     this.#guarded('writing a checkpoint', () => synchronous('checkpoint', this.#machine.checkpoint(note)))
     this.#guard.hasChanges = false
     this.#note = note
@@ -106,9 +112,7 @@ export class GuardedDisk {
 
   /** Returns whether the machine has discarded the changes since its last checkpoint. */
   rollBack(): boolean {
-    const { levelHooks } = this.#machine
-    this.#guarded('returning to its checkpoint', () => levelHooks?.rollBack?.())
-    return levelHooks?.rollBack !== undefined
+    return this.#guarded('returning to its checkpoint', () => this.#machine.levelHooks?.rollBack?.()) === true
   }
 
   changeRules(from: number, to: number, timeOf: (version: number) => AgreedTime): void {

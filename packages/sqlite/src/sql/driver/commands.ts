@@ -6,7 +6,7 @@ import { failureOf, RESULT_CODES } from '../logic/errors.ts'
 import { isLarge } from '../logic/reply-size.ts'
 import { fingerprintOf } from './statements.ts'
 import type { Writers } from '../logic/writers.ts'
-import type { Outcome, SqlCommand, SqlReply, WriteCommand } from '../wire/messages.ts'
+import type { Outcome, RestoreCommand, SqlCommand, SqlReply, WriteCommand } from '../wire/messages.ts'
 import { runMigration } from './migration.ts'
 import { runEach, runOne } from './run.ts'
 
@@ -18,7 +18,7 @@ export interface SqlState {
   readonly writers: Writers
 }
 
-export function applyCommand(state: SqlState, command: SqlCommand, context: ApplyContext): SqlReply {
+export function applyCommand(state: SqlState, command: Exclude<SqlCommand, RestoreCommand>, context: ApplyContext): SqlReply {
   const { writers, connection } = state
   const [, writer] = command
   switch (command[0]) {

@@ -114,6 +114,11 @@ export class Writers {
     return this.#migrations.filter(([index]) => index > since)
   }
 
+  /** Called when a restore has replaced the database, in which those migrations may have to run again. */
+  forgetMigrations(): void {
+    this.#migrations = []
+  }
+
   addMigration(migration: PastMigration): void {
     this.#migrations = [...this.#migrations, migration].slice(-KEPT_MIGRATIONS)
   }

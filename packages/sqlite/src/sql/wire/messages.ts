@@ -38,14 +38,20 @@ export interface Outcome {
 export type WriteCommand =
   | readonly [type: 'write' | 'script' | 'commit', writer: Writer, statements: readonly Statement[]]
   | readonly [type: 'migrate', writer: Writer, statements: readonly Statement[], since: number | null]
+/** The commands of a restore, from level 6 on. */
+export type RestoreCommand =
+  | readonly [type: 'stage', writer: Writer, number: number, bytes: Uint8Array]
+  | readonly [type: 'discard', writer: Writer]
+  | readonly [type: 'load', writer: Writer, hash: string, mayReplace: boolean]
 export type SqlCommand =
   | WriteCommand
+  | RestoreCommand
   | readonly [type: 'begin' | 'leave', writer: Writer]
   | readonly [type: 'beat', writer: Writer, hasWorked: boolean]
   | readonly [type: 'evict', writer: Writer, beats: number]
 /** Builds a command. A writer that has lost its place sends the command again under a new name. */
 export type CommandOf = (writer: Writer) => SqlCommand
-export type SqlReply = Outcome | 'done' | 'queued' | 'crowded' | 'lost' | 'large' | 'early'
+export type SqlReply = Outcome | 'done' | 'queued' | 'crowded' | 'lost' | 'large' | 'early' | 'busy'
 
 /** `after` is the seed of the transaction's last write. `earlier` has all its writes, unless the member may still have them. */
 export type TrialQuery = readonly [
@@ -88,6 +94,7 @@ export interface SqlAnswers {
 type Fits = (value: unknown) => boolean
 const isCount: Fits = (value) => Number.isSafeInteger(value) && (value as number) >= 0
 const isName: Fits = (value) => typeof value === 'string' && value.length <= 128
+const isFlag: Fits = (value) => typeof value === 'boolean'
 const isSql: Fits = (value) => typeof value === 'string' && !value.includes('\0')
 const orNull =
   (fits: Fits): Fits =>
@@ -118,9 +125,11 @@ const isMigration = tupleOf((type) => type === 'migrate', isWriter, areStatement
 const SHAPES = {
   command: new Map<unknown, Fits>([
     ...['write', 'script', 'commit'].map((type) => [type, tupleOf(isName, isWriter, areStatements)] as const),
-    ...['begin', 'leave'].map((type) => [type, tupleOf(isName, isWriter)] as const),
+    ...['begin', 'leave', 'discard'].map((type) => [type, tupleOf(isName, isWriter)] as const),
     ['migrate', isMigration],
-    ['beat', tupleOf(isName, isWriter, (value) => typeof value === 'boolean')],
+    ['beat', tupleOf(isName, isWriter, isFlag)],
+    ['stage', tupleOf(isName, isWriter, isCount, (value) => value instanceof Uint8Array)],
+    ['load', tupleOf(isName, isWriter, isName, isFlag)],
     ['evict', tupleOf(isName, isWriter, isCount)],
   ]),
   query: new Map<unknown, Fits>([
@@ -135,5 +144,13 @@ const SHAPES = {
 /** Returns the error for a malformed command or query. */
 export function shapeError(what: 'command' | 'query', value: unknown): Error | undefined {
   if (Array.isArray(value) && SHAPES[what].get(value[0])?.(value) === true) return undefined
+  return malformed(what)
+}
+
+export function isRestoreCommand(command: SqlCommand): command is RestoreCommand {
+  return command[0] === 'stage' || command[0] === 'discard' || command[0] === 'load'
+}
+
+export function malformed(what: 'command' | 'query'): Error {
   return new MosaikError('ERR_INVALID_DATUM', `the ${what} is malformed; run SQL with the methods of the client that openSql() returns`)
 }
