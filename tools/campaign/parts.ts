@@ -60,6 +60,7 @@ export const PARTS: readonly Part[] = [
   world('database', 3),
   world('pressure', 3),
   world('bullmq', 2),
+  world('sql', 1),
   {
     name: 'explorer',
     least: 20,
@@ -87,7 +88,7 @@ export const PARTS: readonly Part[] = [
   {
     name: 'soak',
     least: 300,
-    weight: 74,
+    weight: 75,
     command: (seconds) => node('packages/node/test/soak/main.ts', { minutes: Math.floor(seconds / 60) }),
     covered: /^(\d+ minutes: .+)$/m,
   },

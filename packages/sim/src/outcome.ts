@@ -11,6 +11,7 @@ export type WorldName =
   | 'operations'
   | 'pressure'
   | 'releases'
+  | 'sql'
   | 'topic'
 
 export interface Violation {

@@ -17,6 +17,7 @@ import type { SeedOutcome, RunOptions, WorldName } from './outcome.ts'
 import { runPressureSeed } from './pressure/run-seed.ts'
 import { runReleasesSeed } from './releases/run-seed.ts'
 import { runRestoreSeed } from './restores/run-seed.ts'
+import { runSqlSeed } from './sql/run-seed.ts'
 
 /** For each kind of simulation (world), the function that runs it for one seed. */
 export const WORLDS: Readonly<Record<WorldName, (seed: string, options?: RunOptions) => Promise<SeedOutcome>>> = {
@@ -32,5 +33,6 @@ export const WORLDS: Readonly<Record<WorldName, (seed: string, options?: RunOpti
   operations: runOperationsSeed,
   pressure: runPressureSeed,
   releases: runReleasesSeed,
+  sql: runSqlSeed,
   topic: seedRunnerOf(TOPIC_WORLD),
 }

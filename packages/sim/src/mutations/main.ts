@@ -23,6 +23,7 @@ const SEARCH: Readonly<Record<WorldName, number>> = {
   operations: 53,
   pressure: 100,
   releases: 100,
+  sql: 40,
   functions: 20,
   database: 60,
   bullmq: 60,
