@@ -50,7 +50,7 @@ it('the clients meet Pod Security restricted, and only the web pods get requests
 })
 
 it('the manifests for SQLite fit their image and each other', () => {
-  const [[replicas], [peers, web], [claim, cron], [patch]] = ['statefulset', 'services', 'backup', 'restore'].map((name) =>
+  const [[replicas], [peers, web], [claim, cron], [restore]] = ['statefulset', 'services', 'backup', 'restore'].map((name) =>
     all(`${SQL}/kubernetes/${name}`),
   )
   const { metadata, spec } = replicas.spec.template
@@ -61,15 +61,14 @@ it('the manifests for SQLite fit their image and each other', () => {
   expect([peers.spec.selector, web.spec.selector]).toEqual([metadata.labels, metadata.labels])
   expect(replica.ports.map(({ name }) => name)).toContain(web.spec.ports[0].targetPort)
   expect(replica.env).toContainEqual({ name: 'HEALTH_PORT', value: `${replica.ports.find(({ name }) => name === 'health').containerPort}` })
-  expect(backup.spec).toMatchObject({
-    securityContext: spec.securityContext,
-    containers: [{ image: replica.image, securityContext: replica.securityContext }],
-  })
   expect(replica.env).toEqual(expect.arrayContaining(backup.spec.containers[0].env))
-  expect(patch.spec).toMatchObject({ replicas: replicas.spec.replicas, template: { spec: { containers: [{ name: replica.name }] } } })
-  for (const { spec: pod } of [backup, patch.spec.template]) {
-    expect(pod.volumes).toMatchObject([{ name: 'backups', persistentVolumeClaim: { claimName: claim.metadata.name } }])
-    expect(pod.containers[0].volumeMounts).toMatchObject([{ name: 'backups', mountPath: backup.spec.containers[0].workingDir }])
+  for (const { spec: pod } of [backup, restore.spec.template]) {
+    expect(pod).toMatchObject({
+      securityContext: spec.securityContext,
+      containers: [{ image: replica.image, securityContext: replica.securityContext, env: backup.spec.containers[0].env }],
+    })
+    expect(pod.volumes[0]).toMatchObject({ name: 'backups', persistentVolumeClaim: { claimName: claim.metadata.name } })
+    expect(pod.containers[0].volumeMounts[0]).toMatchObject({ name: 'backups', mountPath: pod.containers[0].workingDir })
   }
 })
 

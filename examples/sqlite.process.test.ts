@@ -105,12 +105,18 @@ it(
     await Promise.all(first.map(({ ended }) => ended))
     for (const lost of globSync(join(room.path, '{data,health-*}'))) rmSync(lost, { recursive: true })
 
-    secret['sql-key'] = 'second key'
-    const [{ name }] = manifest('restore').template.spec.containers[0].env
-    const second = await deploy({ [name]: globSync(join(room.path, 'shop-*.db'))[0] })
-    await inJob('mosaik restore shop-*.gz --replace; mosaik jobs reminders ls --json').first(/"order":3/)
+    const second = await deploy()
+    const restore = manifest('restore')
+      .template.spec.containers[0].command.join(' ')
+      .replace(/shop-\S+/, 'shop-*.gz')
+    await inJob(`${restore}; mosaik jobs reminders ls --json`).first(/"order":3/)
     expect(await order(second[1], 'cap')).toMatchObject({ id: 4 })
     await stop(second)
+
+    expect(await inJob('mosaik restore shop-*.gz --extract shop.db').ended).toBe(0)
+    const third = await deploy({ SQL_KEY: 'second key', SQL_RESTORE: join(room.path, 'shop.db') })
+    expect(await order(third[2], 'cap')).toMatchObject({ id: 4 })
+    await stop(third)
   },
   200_000 * TIME_FACTOR,
 )

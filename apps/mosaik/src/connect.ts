@@ -89,14 +89,18 @@ export function withMonitor(network: Network, logger: Logger = network.discovery
   return { network, monitor, logger, setup: setups.get(network), [Symbol.dispose]: () => monitor[Symbol.dispose]() }
 }
 
-/** Polls the members of groups, and the clients, which may be the only nodes that know a collection's settings. When many commands start at once, they may at first find only each other. */
-export async function refreshMembers({ network: { discovery }, monitor }: NetworkClient, signal: AbortSignal): Promise<Overview> {
+/** Polls the members of groups, and the clients, which may be the only nodes that know a collection's settings. A failed member announces no group, so it needs `all`. When many commands start at once, they may at first find only each other. */
+export async function refreshMembers(
+  { network: { discovery }, monitor }: NetworkClient,
+  signal: AbortSignal,
+  nodes: 'members' | 'all' = 'members',
+): Promise<Overview> {
   const found = (within: AbortSignal): Promise<unknown> =>
     discovery.catalog.until((catalog) => [...catalog].some((entry) => !entry.hasTag(VISITOR)), { signal: within })
   const late = (): Error =>
     new MosaikError('ERR_NOT_FOUND', `only other mosaik commands were found within ${FIND_PEER_MS / 1000} s; start the program first`)
   await deadline(discovery.endpoint.clock, FIND_PEER_MS, found, late, { signal })
-  return monitor.refresh({ signal, only: ({ groups, isTransient }) => groups.size > 0 || isTransient === true })
+  return monitor.refresh({ signal, only: ({ groups, isTransient }) => nodes === 'all' || groups.size > 0 || isTransient === true })
 }
 
 /**

@@ -47,7 +47,7 @@ it.each([
   [Buffer.alloc(0), 'f is empty'],
   [Buffer.from('{"key":1,"value":2}\n'), 'a JSON dump of Redis, use the import action'],
   [Buffer.from('REDIS0011\xfa\x09redis-ver'), 'load it into a Redis server'],
-  [fileOf(ITEM, { format: 4 }), 'has backup format 4'],
+  [fileOf(ITEM, { format: 5 }), 'has backup format 5'],
   [fileOf(ITEM, { entries: 2 }), 'has 1 entries, but the manifest declares 2'],
   [fileOf(ITEM + ITEM, { entries: 2 }), 'not in ascending order'],
   [fileOf('00000004 00000002 74455448 01'), 'ends in the middle'],

@@ -1,15 +1,13 @@
 import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { sleep } from '@mosaik/core'
-import { defineMap, fileLog, groupKey } from '@mosaik/node'
+import { fileLog, groupKey } from '@mosaik/node'
 import { expect, it } from 'vitest'
 import { sqliteMachine } from '../../../../packages/sqlite/src/index.ts'
 import { temporary } from '../../../../packages/sqlite/test/support.ts'
-import { decodeBackup } from '../../src/data/backup/file.ts'
-import { adviceOn } from '../../src/data/backup/left-out.ts'
 import { writeOutput } from '../../src/data/files/output.ts'
 import { createScene } from './scene.ts'
-import { simulate, sqlMember } from './simulated.ts'
+import { simulate } from './simulated.ts'
 
 const BYTES = 6_000_000
 
@@ -42,43 +40,6 @@ it('mosaik group and the metrics show the size of a file and the progress of its
     await until(world, () => bob.gauge('transfer_size') === 0 && bob.gauge('state') > BYTES)
   }),
 )
-
-it('a state on disk shares no backup with other data, and mosaik restore names the way for its file', { tags: ['slow'] }, async () => {
-  await simulate(async (scene, world) => {
-    for (const label of ['ann', 'bob']) await (await member(scene, world, label, label)).group.execute(1)
-    await expect(scene.mosaik('backup all.gz --group-secret sesame')).rejects.toThrow('save it alone with --only')
-    await expect(scene.mosaik('backup all.gz')).rejects.toThrow(/SQLite .* needs --group-secret/)
-  })
-  await expect(decodeBackup(Buffer.from('SQLite format 3\0'.padEnd(512)), 'bank.db')).rejects.toThrow(
-    'a new key and restore: { from: path } in openSql()',
-  )
-})
-
-it('a backup that leaves out SQLite prints the commands that save everything', { tags: ['slow'] }, () =>
-  simulate(async (scene, world) => {
-    await sqlMember(scene, world)
-    await (await scene.node('bob')).database('app').writer(defineMap('stock')).insert('bolts', 1)
-    const directory = temporary()
-    const warnings = []
-    const logger = { debug() {}, info() {}, error() {}, warn: (...args) => warnings.push(args.at(-1)), forComponent: () => logger }
-    await scene.mosaik(['backup', join(directory, 'all.gz')], { logger })
-    const commands = warnings.splice(0).join().split('\n  mosaik ').slice(1)
-    expect(commands).toEqual(['backup sql.db --only sql --group-secret KEY', 'backup collections.gz --exclude sql'])
-    const saved = []
-    for (const [verb, file, ...flags] of commands.map((command) => command.replace('KEY', 'sesame').split(' ')))
-      saved.push(await scene.mosaik([verb, join(directory, file), ...flags], { logger }))
-    expect(saved).toMatchObject([[{ name: 'sql' }], [{ name: 'stock' }]])
-    expect(warnings).toEqual([])
-  }),
-)
-
-it('those commands name a group by its id if its name is ambiguous or needs quotes', () => {
-  const group = (name, digit) => ({ name, kind: 'group', group: digit.repeat(64) })
-  const commands = (onDisk, inMemory) => adviceOn({ onDisk, inMemory, others: [] }).split('\n  mosaik backup ').slice(1)
-  expect(commands([group('a b', '1')], [])).toEqual(['1111111111.db --only 1111111111 --group-secret KEY'])
-  expect(commands([group('sql', '1')], [group('sql', '2')])[1]).toBe('collections.gz --exclude 1111111111 --group-secret KEY')
-  expect(commands([], [group('counter', '2')])).toEqual([])
-})
 
 it('the advice for a lost majority has the flag that the recovery needs', { tags: ['slow'] }, () =>
   simulate(async (scene, world) => {

@@ -4,7 +4,7 @@ kind: PersistentVolumeClaim
 metadata:
   name: shop-backups
 spec:
-  accessModes: [ReadWriteMany] # all replicas read it during a restore
+  accessModes: [ReadWriteMany] # a restore may run on another machine
   resources:
     requests: { storage: 100Gi } # for the 32 backups that are kept
 ---
@@ -39,9 +39,7 @@ spec:
                 - sh
                 - -ec # the first command that fails ends the job, before anything is deleted
                 - |
-                  name=shop-$(date -u +%Y-%m-%d-%H%M)
-                  mosaik backup "$name.gz" --exclude sql
-                  mosaik backup "$name.db" --only sql
+                  mosaik backup "shop-$(date -u +%Y-%m-%d-%H%M).gz"
                   find . -maxdepth 1 -name 'shop-*' -mtime +7 -delete
               resources:
                 requests: { cpu: 250m, memory: 512Mi }

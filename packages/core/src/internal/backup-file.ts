@@ -3,7 +3,11 @@ import { createHash } from 'node:crypto'
 import { MosaikError } from '../check/error.ts'
 
 /** The latest format. A file has the lowest format that its contents allow, so that older releases can read it. */
-const FORMAT = 3
+const FORMAT = 4
+/** The first line of a file that has SQLite beside other data. Records follow, and the first is a whole backup of a lower format. */
+export const RECORDS_LINE = 'mosaik-backup 4\n'
+/** A record begins with its type (1 byte) and its length (6 bytes). */
+export const RECORD_HEAD_BYTES = 7
 const MAGIC = 'mosaik-backup'
 const HASH_BYTES = 32
 /** Maximum number of bytes passed to one `hash.update` call. Node.js accepts less than 2 GiB per call. */
@@ -46,12 +50,24 @@ export function beginsAsBackup(bytes: Buffer, file: string): boolean {
   throw new MosaikError('ERR_INVALID_DATUM', message)
 }
 
+export function hasRecords(bytes: Buffer): boolean {
+  return bytes.toString('latin1', 0, RECORDS_LINE.length) === RECORDS_LINE
+}
+
+/** Returns the part of an uncompressed file that has the collections, and the groups whose state is in memory. */
+function withoutFiles(bytes: Buffer): Buffer {
+  if (!hasRecords(bytes)) return bytes
+  const start = RECORDS_LINE.length + RECORD_HEAD_BYTES
+  return bytes.subarray(start, start + bytes.readUIntBE(RECORDS_LINE.length + 1, RECORD_HEAD_BYTES - 1))
+}
+
 /**
  * Verifies an uncompressed backup, and returns what `parse` makes of it. `take` returns the next bytes of the data, and
  * `parse` must take all. Throws `ERR_INVALID_DATUM`.
  */
-export function parseBackup<T>(bytes: Buffer, file: string, parse: (manifest: unknown, take: (bytes: number) => Buffer) => T): T {
+export function parseBackup<T>(whole: Buffer, file: string, parse: (manifest: unknown, take: (bytes: number) => Buffer) => T): T {
   try {
+    const bytes = withoutFiles(whole)
     const body = bytes.subarray(0, -HASH_BYTES)
     if (!hashOf([body]).equals(bytes.subarray(-HASH_BYTES))) throw new RangeError('its checksum does not match')
     const manifestAt = body.indexOf('\n') + 1

@@ -143,7 +143,7 @@ it.each([
   ['was not written by', () => ({ restore: Buffer.from('REDIS0011') })],
   ['its checksum does not match', () => ({ restore: restore.with(-34, 0) })],
   ['truncated or corrupt', () => ({ restore: gzipSync(restore).subarray(0, -9) })],
-  ['use a newer mosaik', () => ({ restore: Buffer.from('mosaik-backup 4\n') })],
+  ['use a newer mosaik', () => ({ restore: Buffer.from('mosaik-backup 5\n') })],
   ["no state machine 'other', only 'lines'", () => ({ restore, machine: () => ({ ...machine(), name: 'other' }) })],
   ['has rulesVersion 1, but', () => ({ restore, machine: () => ({ ...machine(), rulesVersion: 0 }) })],
   ['with install()', () => ({ restore, machine: () => Object.assign(new Items(), { name: 'lines', rulesVersion: 1 }) })],

@@ -10,7 +10,7 @@ import {
   type WholeKind,
   CHARGED_BYTES,
 } from '@mosaik/collections/internal'
-import type { Codec } from '@mosaik/core'
+import type { Codec, GroupId } from '@mosaik/core'
 import { abortable } from '@mosaik/core/internal'
 import { type Collection, MosaikError, type WorkQueueReader } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
@@ -31,22 +31,29 @@ import {
   whenRoom,
   whyNotReplaceable,
 } from '../collections/replace.ts'
+import { type AgeOptions, BackupAge } from './age.ts'
 import { type Failure, isSavedKind, type SavedCollection, savedSize } from './file.ts'
 import { collectionTitle, refreshGroups } from './selection.ts'
 import { RestoreTargets, type TargetOptions } from './targets.ts'
 
-export interface RestoreOptions extends TargetOptions {
+export interface RestoreOptions extends TargetOptions, AgeOptions {
   /** Whether the restore may overwrite a collection that already has entries (`--replace`). */
   readonly replace: boolean
   readonly onProgress: (title: string, done: number, total: number) => void
   /** Gets the collections of a target database that have entries and are not restored. */
   readonly onOthers?: (names: readonly string[]) => void
-  readonly onRestored: (saved: SavedCollection, result: RestoreResult) => void
+  /** Gets the age of the backup in ms, once all collections have been checked. */
+  readonly onAge?: (ms: number) => void
+  /** `expired` is the number of saved entries that were left out. */
+  readonly onRestored: (saved: SavedCollection, result: RestoreResult, expired: number) => void
+  /** What is restored ahead of the collections. It is prepared once they have been checked, and replaced while their workers are held. */
+  readonly first?: { prepare(signal: AbortSignal): Promise<void>; replace(signal: AbortSignal): Promise<void> }
 }
 
 /** One run of a restore. */
 interface Restore extends RestoreOptions {
   readonly targets: RestoreTargets
+  readonly backupAge: BackupAge
 }
 
 export interface RestoreResult extends Differences {
@@ -90,10 +97,14 @@ export async function restoreCollections(
   collections: readonly SavedCollection[],
   given: RestoreOptions,
 ): Promise<void> {
-  const overview = await refreshGroups(client, given.signal)
-  let options: Restore = { ...given, targets: new RestoreTargets(client, overview, given) }
+  const overview = collections.length === 0 ? client.monitor.overview.value : await refreshGroups(client, given.signal)
+  const targets = new RestoreTargets(client, overview, given)
+  const backupAge = new BackupAge(client.network.discovery.endpoint.clock, overview, await groupsOf(collections, targets), given)
+  let options: Restore = { ...given, targets, backupAge }
   const steps = await planSteps(collections, options)
   const shrinking = stepsToShrink(steps, overview)
+  options.onAge?.(backupAge.ms)
+  await options.first?.prepare(options.signal)
   await using holds = new AsyncDisposableStack()
   for (const own of Map.groupBy(steps, ({ target }) => target.group).values()) {
     const [{ target }] = own as [Step]
@@ -105,6 +116,21 @@ export async function restoreCollections(
     const others = (await database.fetchList({ signal: options.signal })).filter(({ kind, entries }) => isSavedKind(kind) && entries > 0)
     options.onOthers?.(others.flatMap(({ name, version }) => (restored.has(`${version} ${name}`) ? [] : [name])))
   }
+  await options.first?.replace(options.signal)
+  await writeSteps(client, steps, shrinking, options)
+}
+
+/** Returns the groups into which the collections go. `planSteps` reports those without a target. */
+async function groupsOf(collections: readonly SavedCollection[], targets: RestoreTargets): Promise<Set<GroupId>> {
+  const groups = new Set<GroupId>()
+  for (const saved of collections) {
+    const target = await targets.find(saved, collections).catch(() => undefined)
+    if (target !== undefined) groups.add(target.group)
+  }
+  return groups
+}
+
+async function writeSteps(client: NetworkClient, steps: readonly Step[], shrinking: ReadonlySet<Step>, options: Restore): Promise<void> {
   let done = 0
   const emptied = new Set<SavedCollection>()
   const interruptible = <T>({ saved }: Step, work: Promise<T>): Promise<T> =>
@@ -122,18 +148,17 @@ export async function restoreCollections(
   for (const step of steps.filter(({ target }) => target.kind === 'work-queue' && target.database !== undefined))
     if (await interruptible(step, hasAttempts(client, step.saved, options))) await shrink(step)
   for (const step of steps) {
-    const { saved, target, planned } = step
+    const { inFile, target, planned } = step
+    const saved = options.backupAge.applyTo(inFile) // the earlier steps may have taken minutes
     const result = await interruptible(
       step,
       hasEntries(saved) ? restoreOne(client, saved, target, options) : restoreWhole(client, saved, target, options),
     )
     // A collection that has made room has done a part of its work before.
-    options.onRestored(saved, {
-      ...result,
-      written: Math.max(result.written, planned.written),
-      removed: Math.max(result.removed, planned.removed),
-    })
-    emptied.delete(saved)
+    const expiredSince = step.saved.entries - saved.entries
+    const written = Math.max(result.written, planned.written - expiredSince)
+    options.onRestored(inFile, { ...result, written, removed: Math.max(result.removed, planned.removed) }, inFile.entries - saved.entries)
+    emptied.delete(step.saved)
     done++
   }
 }
@@ -142,7 +167,8 @@ export async function restoreCollections(
 async function planSteps(collections: readonly SavedCollection[], options: Restore): Promise<Step[]> {
   const steps = new Map<string, Step>()
   const failures: Failure[] = []
-  for (const saved of collections) {
+  for (const inFile of collections) {
+    const saved = options.backupAge.applyTo(inFile)
     try {
       const target = await options.targets.find(saved, collections)
       if (steps.has(referenceOf(target)))
@@ -150,7 +176,7 @@ async function planSteps(collections: readonly SavedCollection[], options: Resto
       const { copy, written, removed } = hasEntries(saved)
         ? await compare(saved, target, options)
         : { copy: await checkWhole(target, options), written: savedSize(saved), removed: target.size }
-      steps.set(referenceOf(target), { saved, target, freed: freedBy(saved, target, copy), planned: { written, removed } })
+      steps.set(referenceOf(target), { inFile, saved, target, freed: freedBy(saved, target, copy), planned: { written, removed } })
     } catch (error) {
       options.signal.throwIfAborted()
       failures.push({ title: collectionTitle(saved), reason: (error as Error).message })
@@ -352,6 +378,8 @@ function hasEncodedPriorities({ kind, current, wanted }: Replacement): boolean {
 
 /** The restore of one collection. */
 interface Step {
+  readonly inFile: SavedCollection
+  /** What was left of it when the restore began. */
   readonly saved: SavedCollection
   readonly target: CollectionState
   /** An estimate of the memory that the step frees, in bytes. It is negative if the collection grows. */

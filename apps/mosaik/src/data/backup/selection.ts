@@ -42,8 +42,12 @@ export function select<T extends Candidate>(candidates: readonly T[], { only, ex
     const name = sanitize(word)
     throw invalidOption(`${name} names both a database and a collection; write ${name}/ for the database, or /${name} for the collection`)
   }
-  const isAmong = (each: T, words: readonly string[]): boolean => words.some((word) => matches(each, word))
-  return candidates.filter((each) => (only.length === 0 || isAmong(each, only)) && !isAmong(each, exclude))
+  return candidates.filter((each) => passes(each, { only, exclude }))
+}
+
+export function passes(candidate: Candidate, { only, exclude }: CollectionFilter): boolean {
+  const isAmong = (words: readonly string[]): boolean => words.some((word) => matches(candidate, word))
+  return (only.length === 0 || isAmong(only)) && !isAmong(exclude)
 }
 
 /**
@@ -58,14 +62,13 @@ export function collectionTitle({ kind, name, group, definition, database }: Can
 }
 
 /**
- * Requests a report from every node that belongs to a group. Retries once if a group has no leader, or if none of its
- * members responded.
+ * Like `refreshMembers`, but retries once if a group has no leader or no majority, or if none of its members responded.
  */
-export async function refreshGroups(client: NetworkClient, signal: AbortSignal): Promise<Overview> {
-  const first = await refreshMembers(client, signal)
-  if (first.groups.every(({ health }) => health !== 'stopped' && health !== 'unknown')) return first
+export async function refreshGroups(client: NetworkClient, signal: AbortSignal, nodes: 'members' | 'all' = 'members'): Promise<Overview> {
+  const first = await refreshMembers(client, signal, nodes)
+  if (first.groups.every(({ leader, mayLose }) => leader !== undefined && mayLose >= 0)) return first
   await sleep(client.network.discovery.endpoint.clock, RETRY_DELAY_MS, { signal })
-  return refreshMembers(client, signal)
+  return refreshMembers(client, signal, nodes)
 }
 
 export function matches(candidate: Candidate, word: string): boolean {

@@ -8,12 +8,12 @@ type Chunks = Iterable<string | Uint8Array> | AsyncIterable<Uint8Array>
 
 /**
  * Writes to a file, which is replaced atomically, or to the standard output if `file` is undefined. Without a `mode`, a
- * replaced file keeps its permissions.
+ * replaced file keeps its permissions. A `suffix`, which is called after the last chunk, puts the new file beside the old one.
  */
 export async function writeOutput(
   chunks: Chunks,
   file: string | undefined,
-  { signal, mode }: { readonly signal: AbortSignal; readonly mode?: number },
+  { signal, mode, suffix }: { readonly signal: AbortSignal; readonly mode?: number; readonly suffix?: () => string },
 ): Promise<void> {
   if (file === undefined || file === '/dev/stdout') return pipeline(chunks, process.stdout, { signal, end: false })
   const old = await stat(file).catch(() => undefined)
@@ -25,7 +25,7 @@ export async function writeOutput(
   const handle = await open(part, 'wx', mode ?? old?.mode ?? 0o666)
   try {
     await pipeline(chunks, handle.createWriteStream({ flush: true }), { signal })
-    await rename(part, target)
+    await rename(part, target + (suffix?.() ?? ''))
   } catch (error) {
     await rm(part, { force: true })
     throw error

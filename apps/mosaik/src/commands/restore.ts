@@ -1,0 +1,279 @@
+import { createReadStream, statSync } from 'node:fs'
+import { open } from 'node:fs/promises'
+import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
+import { streamBytes } from '@mosaik/cli/files'
+import { MosaikError } from '@mosaik/node'
+import { loadRestoring, SQL_MACHINE_NAME } from '@mosaik/sqlite/internal'
+import { connectToNetwork } from '../connect.ts'
+import { type Backup, encodeBackup, hasNoMachine, isSqlite, type PlainDatabase, readBackup } from '../data/backup/file.ts'
+import type { SavedCollection, SavedFile, SavedGroup } from '../data/backup/file.ts'
+import { assertHasKey, OWN_MACHINE_STEPS, type PreparedDatabase, SqlRestores, sqlTitle } from '../data/backup/restore-sql.ts'
+import { restoreCollections, type RestoreOptions } from '../data/backup/restore.ts'
+import { Scratch, scratchFailure } from '../data/backup/scratch.ts'
+import { collectionTitle, matches, passes, select } from '../data/backup/selection.ts'
+import { outputName, writeFile } from '../data/backup/write.ts'
+import { inputName, readFailure } from '../data/files/input.ts'
+import { invalidOption } from '../errors.ts'
+import { createScreen } from '../terminal/screen.ts'
+import { sanitize } from '../terminal/text.ts'
+import { formatBytes, formatCount, formatDuration, plural } from '../terminal/units.ts'
+import { durationFlag } from './actions.ts'
+import { countOf, createProgress, factsOf, failIfStopped, type Progress, type SharedFlags, sharedFlags } from './backup-shared.ts'
+
+interface RestoreFlags extends SharedFlags {
+  readonly replace?: boolean
+  readonly check?: boolean
+  readonly extract?: string
+  readonly age?: number
+  readonly database?: string
+  readonly standalone?: boolean
+}
+
+/** What the flags select of a file. */
+interface Selected {
+  /** Undefined for a plain SQLite file. */
+  readonly createdAt: string | undefined
+  readonly collections: readonly SavedCollection[]
+  readonly groups: readonly SavedGroup[]
+  readonly files: readonly { readonly path: string | undefined; readonly saved: SavedFile | undefined }[]
+}
+
+const SQLITE_HEADER_BYTES = 16
+
+export const restore: ProgramCommand<RestoreFlags> = {
+  name: 'restore',
+  description: 'Restores a backup into the collections and the SQLite database of running programs.',
+  json: 'values',
+  operands: [new Argument('<file>', 'file written by mosaik backup, or a SQLite database; - for the standard input')],
+  flags: [
+    ...sharedFlags(),
+    new Option('--replace', 'also change what has data: overwrite entries, remove those that are not in the file, and replace tables'),
+    new Option('--age <time>', "the backup's age, by which entries expire and delays shrink; default: by the clocks").argParser(
+      durationFlag,
+    ),
+    new Option('--database <name>', 'restore all collections into this database').conflicts('standalone'),
+    new Option('--standalone', 'restore the collections of a database into standalone collections'),
+    new Option('--check', 'only verify the file and list its contents; needs no network'),
+    new Option('--extract <file>', 'only write the SQLite database, or what --only selects, to a file; needs no network').conflicts(
+      'check',
+    ),
+  ],
+  main: (run) => failIfStopped(run, 'the restore was stopped before its first write', () => load(run)),
+}
+
+async function load(run: Run<RestoreFlags>): Promise<void> {
+  using scratch = new Scratch()
+  using progress = createProgress(run)
+  const selected = selectIn(await read(run, scratch), run)
+  if (run.options.check === true) await check(run, selected, scratch, progress)
+  else if (run.options.extract !== undefined) await extract(run, selected, run.options.extract)
+  else {
+    assertRestorable(selected, run.options)
+    await write(run, selected, await prepare(run, selected, scratch), progress)
+  }
+}
+
+async function read({ options, signal }: Run<RestoreFlags>, scratch: Scratch): Promise<Backup | PlainDatabase> {
+  const { file } = options
+  if (file === '-' && process.stdin.isTTY)
+    throw invalidOption(
+      'the file name "-" reads binary data from the standard input, which is a terminal; redirect the input from a file or pipe',
+    )
+  try {
+    // SQLite must open such a file itself, because its latest writes may be in a write-ahead log beside it.
+    if (await isDatabaseFile(file)) return { path: file }
+    const wants = (group: Parameters<typeof passes>[0]): boolean => options.check !== true && passes(group, options)
+    return await readBackup(streamBytes(file, { signal }), inputName(file), { scratch, wants })
+  } catch (cause) {
+    throw readFailure(file, cause, signal)
+  }
+}
+
+async function isDatabaseFile(file: string): Promise<boolean> {
+  if (file === '-' || statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return false
+  await using handle = await open(file)
+  return isSqlite((await handle.read(Buffer.alloc(SQLITE_HEADER_BYTES), { position: 0 })).buffer)
+}
+
+function selectIn(file: Backup | PlainDatabase, { options, logger }: Run<RestoreFlags>): Selected {
+  if ('path' in file) return { createdAt: undefined, collections: [], groups: [], files: [{ path: file.path, saved: undefined }] }
+  const { createdAt, collections, groups = [], files = [], missing } = file
+  const all = [...collections, ...groups, ...files]
+  const selected = new Set(select(all, options))
+  for (const word of options.exclude)
+    if (!all.some((each) => matches(each, word)))
+      logger.warn('--exclude %s matches nothing in the file; check its spelling', sanitize(word))
+  for (const { title, reason } of missing) logger.warn('the backup lacks %s: %s', title, reason)
+  for (const each of selected)
+    if (each.isStale) logger.warn('%s was saved with --stale, and may lack acknowledged writes', collectionTitle(each))
+  return {
+    createdAt,
+    collections: collections.filter((each) => selected.has(each)),
+    groups: groups.filter((each) => selected.has(each)),
+    files: files.filter((each) => selected.has(each)).map((saved) => ({ path: saved.path, saved })),
+  }
+}
+
+function summaryOf({ createdAt, collections, groups, files }: Selected): string {
+  if (createdAt === undefined) return 'a SQLite database'
+  return `${countOf([...collections, ...groups, ...files.flatMap(({ saved }) => saved ?? [])])} of ${sanitize(createdAt)}`
+}
+
+/** Only a conversion shows whether a plain SQLite file can be restored. */
+async function check(run: Run<RestoreFlags>, selected: Selected, scratch: Scratch, progress: Progress): Promise<void> {
+  const { options, output } = run
+  for (const each of [...selected.collections, ...selected.groups, ...selected.files.flatMap(({ saved }) => saved ?? [])]) {
+    progress.finish(each)
+    output.value(factsOf(each))
+  }
+  if (selected.createdAt === undefined)
+    for (const { bytes } of await prepare(run, selected, scratch)) output.value({ kind: 'group', entries: 1, bytes })
+  createScreen(output, options).line(`the file is intact: ${summaryOf(selected)}`)
+}
+
+/** Writes a state on disk as the file that it is, and anything else as a backup of an earlier format. */
+async function extract({ options, output, signal }: Run<RestoreFlags>, selected: Selected, to: string): Promise<void> {
+  const { createdAt, collections, groups, files } = selected
+  const [file, ...others] = files
+  if (createdAt === undefined) throw invalidOption(`${inputName(options.file)} is a SQLite database already; leave out --extract`)
+  if (to === '-' && (output.isJson || process.stdout.isTTY))
+    throw invalidOption('--extract - writes binary data to the standard output; redirect it to a file or pipe, and leave out --json')
+  if (isSameFile(options.file, to)) throw invalidOption(`--extract would replace the backup ${sanitize(to)}; give another file`)
+  if (others.length > 0 || (file !== undefined && options.only.length > 0 && collections.length + groups.length > 0)) {
+    const titles = files.flatMap(({ saved }) => (saved === undefined ? [] : `${collectionTitle(saved)} (${saved.group.slice(0, 10)})`))
+    throw invalidOption(`--extract writes a state on disk to a file of its own; give --only just one of ${titles.join(', ')}`)
+  }
+  if (file === undefined && (options.only.length + options.exclude.length === 0 || collections.length + groups.length === 0))
+    throw new MosaikError(
+      'ERR_NOT_FOUND',
+      `there is no SQLite database to extract from ${inputName(options.file)}; --check lists its contents`,
+    )
+  const bytes = file === undefined ? encodeBackup({ createdAt, collections, groups, missing: [] }) : createReadStream(file.path as string)
+  await writeFile(bytes, to, { signal })
+  const written = file?.saved === undefined ? [...collections, ...groups] : [file.saved]
+  for (const each of written) output.value(factsOf(each))
+  createScreen(output, options).note(`${countOf(written)} of ${sanitize(createdAt)} extracted to ${outputName(to)}`)
+}
+
+function isSameFile(a: string, b: string): boolean {
+  const [first, second] = [a, b].map((path) => statSync(path, { throwIfNoEntry: false }))
+  return first?.isFile() === true && first.ino === second?.ino && first.dev === second.dev
+}
+
+/** Throws if a selected group has a program's own state machine, which only that program can load. */
+function assertRestorable({ collections, groups, files }: Selected, { groupSecret }: RestoreFlags): void {
+  const inMemory = groups.filter((each) => !hasNoMachine(each))
+  const onDisk = files.flatMap(({ saved }) => (saved === undefined || saved.machine.name === SQL_MACHINE_NAME ? [] : [saved]))
+  const steps = [
+    ...inMemory.map(
+      (each) =>
+        `\n  ${collectionTitle(each)}: stop all its members, and start them with a new key and the file in the option restore of groups.join()`,
+    ),
+    ...onDisk.map(
+      (each) =>
+        `\n  ${collectionTitle(each)}: write its file with --only ${each.group.slice(0, 10)} --extract PATH. Then ${OWN_MACHINE_STEPS}`,
+    ),
+  ]
+  if (steps.length > 0) {
+    const message = `nothing was changed, since this command cannot restore a group that has its own state machine:${steps.join('')}`
+    if (collections.length + files.length === onDisk.length) throw invalidOption(message)
+    throw new MosaikError('ERR_NOT_ALLOWED', `${message}\nTo restore the rest of the file, skip each such group with --exclude NAME`)
+  }
+  if (files.length > 0) assertHasKey(groupSecret)
+}
+
+async function prepare({ options, signal, logger }: Run<RestoreFlags>, { files }: Selected, scratch: Scratch): Promise<PreparedDatabase[]> {
+  const prepared: PreparedDatabase[] = []
+  for (const { path: from, saved } of files) {
+    const { prepareRestore } = await loadRestoring()
+    const path = scratch.newPath()
+    const { bytes, warnings } = await prepareRestore(from as string, path, { signal, isCopy: from !== options.file }).catch(
+      (cause: Error) => {
+        signal.throwIfAborted()
+        if (!MosaikError.is(cause, 'ERR_INVALID_DATUM')) throw scratchFailure(cause)
+        throw new MosaikError(
+          'ERR_INVALID_DATUM',
+          `nothing was changed: ${cause.message.replaceAll(from as string, inputName(options.file))}`,
+          { cause },
+        )
+      },
+    )
+    for (const warning of warnings) logger.warn('%s', sanitize(warning))
+    prepared.push({ path, bytes, saved })
+  }
+  return prepared
+}
+
+async function write(run: Run<RestoreFlags>, selected: Selected, files: readonly PreparedDatabase[], progress: Progress): Promise<void> {
+  const { options, output, signal } = run
+  const { createdAt, collections } = selected
+  const shared = { replace: options.replace === true, signal, onProgress: progress.show }
+  const replaced: string[] = []
+  using client = await connectToNetwork(run, 'acting')
+  await using first = new SqlRestores(client, {
+    ...shared,
+    only: options.only,
+    exclude: options.exclude,
+    groupSecrets: options.groupSecret,
+    onReplaced: (group, bytes) => {
+      replaced.push(sqlTitle(group))
+      progress.note(`${sqlTitle(group)}: ${formatBytes(bytes)}, replaced`)
+      output.value({ name: group.name, kind: 'group', group: group.id, entries: 1, bytes })
+    },
+  })
+  await first.check(files)
+  try {
+    await restoreCollections(client, collections, {
+      ...shared,
+      ...reports(run, selected, progress),
+      database: options.standalone === true ? false : options.database,
+      names: options.only,
+      secrets: options.collectionSecret,
+      createdAt,
+      age: options.age,
+      first,
+    })
+  } catch (cause) {
+    if (replaced.length === 0) throw cause
+    const rest = (cause as Error).message
+    throw new MosaikError('ERR_INTERRUPTED', `the ${replaced.join(' and the ')} is back, but the rest is not: ${rest}`, { cause })
+  }
+  createScreen(output, options).line(`restored ${summaryOf(selected)}`)
+}
+
+function reports(
+  run: Run<RestoreFlags>,
+  selected: Selected,
+  progress: Progress,
+): Pick<RestoreOptions, 'onAge' | 'onOthers' | 'onRestored'> {
+  const { options, output, logger } = run
+  let age = 0
+  return {
+    onAge: (ms) => {
+      age = ms
+      const override = options.age === undefined ? ' (--age overrides that)' : ''
+      if (selected.createdAt !== undefined) progress.note(`the backup's age is ${formatDuration(ms)}${override}`)
+    },
+    onOthers: (names) => {
+      if (names.length === 0 || options.replace !== true) return
+      const which = `${plural(names.length, 'other collection')}, such as ${sanitize(names.slice(0, 5).join(', '))}`
+      logger.warn('the database also has %s, which the restore leaves unchanged; clear those that must match the backup', which)
+    },
+    onRestored: (each, { written, removed, differing, hasOtherOptions }, expired) => {
+      const leftOut = expired === 0 ? '' : `, ${formatCount(expired)} expired`
+      progress.finish(each, `${formatCount(written)} written, ${formatCount(removed)} removed${leftOut}`)
+      output.value({ ...factsOf(each), written, removed, differing, expired, age })
+      if (hasOtherOptions)
+        logger.warn(
+          '%s was restored, but its options or secret in the running program differ from those in the backup',
+          collectionTitle(each),
+        )
+      if (differing > 0)
+        logger.warn(
+          '%s differs from the file in %s, because it was written to during the restore or its limits have evicted entries; for an exact and verified copy, stop the writers or raise the limits, and repeat the restore',
+          collectionTitle(each),
+          plural(differing, 'entry', 'entries'),
+        )
+    },
+  }
+}

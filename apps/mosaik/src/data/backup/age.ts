@@ -1,0 +1,41 @@
+/** A restore counts the age of its backup, as a restart counts downtime. */
+import { formatOf, unpackItems } from '@mosaik/collections/internal'
+import type { Clock, GroupId } from '@mosaik/core'
+import type { Overview } from '../../monitor/index.ts'
+import type { SavedCollection } from './file.ts'
+
+export interface AgeOptions {
+  /** `Backup.createdAt`. Without it, no time has passed. */
+  readonly createdAt?: string | undefined
+  /** The age to use instead of the one that the clocks give, ms (`--age`). */
+  readonly age?: number | undefined
+}
+
+export class BackupAge {
+  readonly #clock: Clock
+  readonly #since: number
+  readonly #given: number | undefined
+  /** Time by which the slowest member's clock is behind this one, ms. */
+  readonly #behind: number
+
+  /** A clock that is ahead would expire valid entries, so the slowest one counts: this one, or that of a member of `groups`. */
+  constructor(clock: Clock, { nodes }: Overview, groups: ReadonlySet<GroupId>, { createdAt, age }: AgeOptions) {
+    const members = nodes.filter(({ report }) => report?.groups.some(({ id }) => groups.has(id)))
+    this.#clock = clock
+    this.#since = createdAt === undefined ? clock.now() : Date.parse(createdAt)
+    this.#given = age ?? (createdAt === undefined ? 0 : undefined)
+    this.#behind = Math.max(0, ...members.map(({ drift = 0 }) => -drift))
+  }
+
+  get ms(): number {
+    return Math.round(this.#given ?? Math.max(0, this.#clock.now() - this.#behind - this.#since))
+  }
+
+  /** Returns a saved collection as it would be by now. */
+  applyTo(saved: SavedCollection): SavedCollection {
+    const { kind, extra } = saved
+    const later = extra && formatOf(kind)?.afterDowntime?.({ ...saved, extra }, { since: this.#since, ms: this.ms })
+    if (later === undefined) return saved
+    return { ...saved, ...later, entries: unpackItems(later.items).reduce((count) => count + 1, 0) }
+  }
+}

@@ -1,0 +1,194 @@
+/** Restores SQLite files into the running groups of `openSql`. */
+import { MosaikError } from '@mosaik/node'
+import type { SqlClient } from '@mosaik/sqlite'
+import { loadRestoring, type SqlRestore } from '@mosaik/sqlite/internal'
+import { type NetworkClient, refreshMembers } from '../../connect.ts'
+import { CONFLICT_STEPS } from '../../monitor/advice.ts'
+import type { GroupState, Overview } from '../../monitor/index.ts'
+import { quoted, sanitize } from '../../terminal/text.ts'
+import { formatBytes } from '../../terminal/units.ts'
+import { openWithKey } from '../sql/open.ts'
+import type { SavedFile } from './file.ts'
+import { whyNoMember } from './groups.ts'
+import { type CollectionFilter, collectionTitle, passes, refreshGroups } from './selection.ts'
+
+/** A member keeps the staged parts, and the file that it makes of them, beside its present database. */
+const ROOM_PER_BYTE = 2
+const GIVE_KEY = 'give --group-secret the text that its members pass to groupKey()'
+export const OWN_MACHINE_STEPS = 'stop all its members, and start them with a new key and restore: { from: path } in groups.join()'
+
+/** A converted copy of a database. */
+export interface PreparedDatabase {
+  readonly path: string
+  readonly bytes: number
+  /** Undefined for a plain SQLite file. */
+  readonly saved: SavedFile | undefined
+}
+
+export interface SqlRestoreOptions extends CollectionFilter {
+  readonly groupSecrets: readonly string[]
+  readonly replace: boolean
+  readonly signal: AbortSignal
+  readonly onProgress: (title: string, done: number, total: number) => void
+  readonly onReplaced: (group: GroupState, bytes: number) => void
+}
+
+interface RunningSql {
+  readonly state: GroupState
+  readonly sql: SqlClient
+}
+
+interface SqlStep {
+  readonly file: PreparedDatabase
+  readonly state: GroupState
+  readonly restore: SqlRestore
+}
+
+export function sqlTitle({ name, id }: GroupState): string {
+  return collectionTitle({ name, kind: 'group', group: id })
+}
+
+export function assertHasKey(groupSecrets: readonly string[]): void {
+  if (groupSecrets.length === 0)
+    throw refused(`restoring SQLite needs the key of the running database; ${GIVE_KEY}, or skip it with --exclude`)
+}
+
+/** The restore of all selected SQLite files. Disposing of it discards what was staged and has replaced nothing. */
+export class SqlRestores implements AsyncDisposable {
+  readonly #client: NetworkClient
+  readonly #options: SqlRestoreOptions
+  readonly #resources = new AsyncDisposableStack()
+  readonly #steps: SqlStep[] = []
+
+  constructor(client: NetworkClient, options: SqlRestoreOptions) {
+    this.#client = client
+    this.#options = options
+  }
+
+  /** Finds and checks the target of each file. Rejects with `ERR_NOT_ALLOWED`, and changes nothing. */
+  async check(files: readonly PreparedDatabase[]): Promise<void> {
+    if (files.length === 0) return
+    const { replace, signal } = this.#options
+    const { restoreInto } = await loadRestoring()
+    const running = await this.#findRunning()
+    for (const file of files) {
+      const { state, sql } = targetOf(file, files, running, this.#options)
+      const title = sqlTitle(state)
+      if (this.#steps.some((step) => step.state === state))
+        throw refused(`two databases of the file would go into the ${title}; choose one with --only`)
+      assertServes(state)
+      const restore = this.#resources.use(restoreInto(sql))
+      const onBusy = (): void =>
+        this.#client.logger.warn('the %s has the file of another restore; this one waits until that is gone', title)
+      const hasTables = await restore.check({ signal, onBusy }).catch((error: Error) => {
+        signal.throwIfAborted()
+        throw refused(`the ${title} cannot be restored: ${error.message}`)
+      })
+      if (hasTables && !replace) throw refused(`the ${title} already has tables; give --replace to replace its whole database`)
+      this.#steps.push({ file, state, restore })
+    }
+    this.#checkRoom(await refreshMembers(this.#client, signal))
+  }
+
+  async prepare(signal: AbortSignal): Promise<void> {
+    for (const { file, state, restore } of this.#steps) {
+      const onProgress = (done: number): void => this.#options.onProgress(sqlTitle(state), done, file.bytes)
+      await restore.stage(file.path, { signal, onProgress }).catch((cause: Error) => {
+        signal.throwIfAborted()
+        throw new MosaikError(
+          'ERR_INTERRUPTED',
+          `nothing was changed, since the ${sqlTitle(state)} has not taken the file: ${cause.message}`,
+          { cause },
+        )
+      })
+    }
+  }
+
+  async replace(signal: AbortSignal): Promise<void> {
+    for (const { file, state, restore } of this.#steps) {
+      await restore.load({ replace: this.#options.replace, signal }).catch((cause: Error) => {
+        if (cause === signal.reason) throw cause
+        const outcome = MosaikError.is(cause, 'ERR_UNKNOWN')
+          ? 'may have been replaced; repeat the restore with --replace'
+          : 'was not changed'
+        throw new MosaikError('ERR_INTERRUPTED', `the ${sqlTitle(state)} ${outcome}: ${cause.message}`, { cause })
+      })
+      this.#options.onReplaced(state, file.bytes)
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#resources.disposeAsync()
+  }
+
+  /** Returns the groups of `openSql` that one of the keys fits. */
+  async #findRunning(): Promise<RunningSql[]> {
+    const { groups } = await refreshGroups(this.#client, this.#options.signal, 'all')
+    const running: RunningSql[] = []
+    for (const state of groups.filter(({ kind }) => kind === 'group')) {
+      for (const secret of this.#options.groupSecrets) {
+        const sql = await openWithKey(this.#client, state, secret)
+        if (sql === undefined) continue
+        running.push({ state, sql: this.#resources.use(sql) })
+        break
+      }
+    }
+    return running
+  }
+
+  #checkRoom({ nodes, groups }: Overview): void {
+    for (const { name, report } of nodes) {
+      for (const { groups: held, free } of report?.disks ?? []) {
+        const needed = this.#steps.reduce((sum, { file, state }) => sum + (held.includes(state.id) ? ROOM_PER_BYTE * file.bytes : 0), 0)
+        if (needed <= free) continue
+        const lack = `${sanitize(name)} has ${formatBytes(free)} free, and needs ${formatBytes(needed)}, which is twice the database`
+        throw new MosaikError('ERR_FULL', `nothing was changed, since ${lack}; enlarge its volume`)
+      }
+    }
+    const members = groups.filter(({ id }) => this.#steps.some(({ state }) => state.id === id)).flatMap((group) => group.members)
+    for (const { name } of members.filter(({ isDurable }) => isDurable === undefined))
+      this.#client.logger.warn(
+        'the member %s does not respond, so its room was not checked; it gets the database when it returns',
+        sanitize(name),
+      )
+  }
+}
+
+/** A saved database returns to its own group or else, as after a change of the key, to the only one of its name. */
+function targetOf(
+  { saved }: PreparedDatabase,
+  all: readonly PreparedDatabase[],
+  running: readonly RunningSql[],
+  filter: CollectionFilter,
+): RunningSql {
+  const own = running.find(({ state }) => state.id === saved?.group)
+  if (own !== undefined) return own
+  const fitting = running.filter(({ state: { name, id } }) =>
+    saved === undefined
+      ? passes({ name, kind: 'group', group: id }, filter)
+      : name === saved.name && !all.some((each) => each.saved?.group === id),
+  )
+  const [target, ...others] = fitting
+  if (target !== undefined && others.length === 0) return target
+  if (target !== undefined) throw refused(`the keys fit ${fitting.length} running databases; give only the key of the one to replace`)
+  const called = saved?.name === undefined ? '' : ` called ${quoted(saved.name)}`
+  const selected = saved === undefined && running.length > 0 ? ' that --only and --exclude select' : ''
+  const machine = saved === undefined ? `. To restore a group with its own sqliteMachine, ${OWN_MACHINE_STEPS}` : ''
+  throw refused(
+    `no running database of openSql${called}${selected} has this key; start the program first, and ${GIVE_KEY}, with --setup if they require tickets${machine}`,
+  )
+}
+
+function assertServes(state: GroupState): void {
+  const title = sqlTitle(state)
+  if (state.conflict !== undefined) throw refused(`the ${title} is in conflict; first follow ${CONFLICT_STEPS}`)
+  if (state.leader !== undefined && state.mayLose >= 0) return
+  const why = state.members.length === 0 ? whyNoMember(state) : undefined
+  throw refused(
+    `the ${title} cannot be restored: ${why ?? `it has no majority of its voters; run "mosaik group ${state.id.slice(0, 10)}" for details`}`,
+  )
+}
+
+function refused(why: string): MosaikError {
+  return new MosaikError('ERR_NOT_ALLOWED', `nothing was changed, since ${why}`)
+}

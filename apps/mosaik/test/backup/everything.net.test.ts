@@ -1,0 +1,241 @@
+/** One backup of a whole service, and its restore. These tests use real files and sockets, because virtual time would outrun gzip. */
+import { createHash } from 'node:crypto'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { format } from 'node:util'
+import { gunzipSync, gzipSync } from 'node:zlib'
+import { silentLogger } from '@mosaik/core'
+import { createNetwork, defineLocks, defineMap, defineWorkQueue, groupKey } from '@mosaik/node'
+import { openSql, sqliteMachine } from '@mosaik/sqlite'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { temporary } from '../../../../packages/sqlite/test/support.ts'
+import { typed } from '../typed.ts'
+
+const NETWORK = 'shop'
+const KEY = ['--group-secret', 'sesame']
+const Prices = defineMap<string, number>('prices')
+const LOCAL = { listen: ['127.0.0.1:0'], zeroConfig: 'off', logger: false }
+
+function ledger() {
+  let total = 0
+  return {
+    name: 'ledger',
+    apply: (by) => (total += by),
+    query: () => total,
+    snapshot: () => total,
+    install: (state) => void (total = state),
+  }
+}
+
+async function startShop(options = {}) {
+  const directory = temporary()
+  const bootstrap = []
+  const warnings = []
+  const logger = { ...silentLogger, warn: (...words) => void warnings.push(format(...words)), forComponent: () => logger }
+  async function node(name, more) {
+    const network = await createNetwork(NETWORK, {
+      ...LOCAL,
+      bootstrap: [...bootstrap],
+      dataDir: join(directory, name),
+      replicas: 1,
+      ...more,
+    })
+    onTestFinished(() => network.close())
+    bootstrap.push(...network.local.addresses)
+    return network
+  }
+  async function mosaik(words, more) {
+    await using started = new AsyncDisposableStack()
+    const me = async ({ discovery }) => started.use(await createNetwork(NETWORK, { ...LOCAL, bootstrap, client: true, discovery }))
+    return await typed(words, { me, network: NETWORK, logger, ...more })
+  }
+  const network = await node('first', options)
+  const sql = openSql(network, { key: groupKey('sesame') })
+  const prices = network.database('shop').writer(Prices)
+  await sql.executeMultiple("CREATE TABLE orders (item); INSERT INTO orders VALUES ('hat')")
+  await prices.set('hat', 7)
+  const orders = async () => (await sql.execute('SELECT item FROM orders')).rows.map(({ item }) => item)
+  const damage = () => Promise.all([sql.execute('DELETE FROM orders'), prices.clear()])
+  return { network, sql, prices, orders, damage, node, mosaik, warnings, path: (name) => join(directory, name) }
+}
+
+function ordersIn(path) {
+  using db = new DatabaseSync(path, { readOnly: true })
+  return db
+    .prepare('SELECT item FROM orders')
+    .all()
+    .map(({ item }) => item)
+}
+
+it('saves collections and SQLite in one file, and restores both into the running service, SQLite first', async () => {
+  const { network, sql, prices, orders, damage, mosaik, path } = await startShop()
+  const jobs = network.database('shop').writer(defineWorkQueue<string>('jobs'))
+  network.database('shop').writer(defineLocks('locks'))
+  network.groups.join({ key: groupKey('election'), name: 'election' })
+  await jobs.add('hat', { id: 'first' })
+  await network.ready()
+  const file = path('shop.gz')
+  expect(new Set((await mosaik(['backup', file, ...KEY])).map(({ name }) => name))).toEqual(new Set(['jobs', 'prices', 'sql']))
+  await jobs.remove('first')
+  await damage()
+  const found = []
+  jobs.work(async () => void found.push(await orders(), await prices.fetch('hat')))
+  await expect(mosaik(['restore', file, '--replace'])).rejects.toThrow(/nothing was changed.*--group-secret/)
+  await expect(mosaik(['restore', file, '--replace', '--group-secret', 'other'])).rejects.toThrow(
+    'no running database of openSql called "sql"',
+  )
+  await expect(mosaik(['restore', file, ...KEY])).rejects.toThrow(/nothing was changed.*has tables; give --replace/)
+  expect([await orders(), await prices.fetch('hat')]).toEqual([[], undefined])
+  const [first] = await mosaik(['restore', file, '--replace', ...KEY])
+  expect(first).toMatchObject({ name: 'sql', group: sql.group.id })
+  await vi.waitFor(() => expect(found).toEqual([['hat'], 7]), 20_000)
+})
+
+it('replaces no database if a collection cannot be restored, and says what is back if it fails afterwards', async () => {
+  const { network, orders, damage, mosaik, path } = await startShop()
+  const stock = network.collections.writer(defineMap('stock'))
+  await stock.set('hat', 1)
+  await mosaik(['backup', path('shop.gz'), ...KEY])
+  await damage()
+  await stock.close()
+  const command = ['restore', path('shop.gz'), '--replace', ...KEY]
+  await expect(mosaik(command)).rejects.toThrow(/nothing was changed.*\n.*stock/)
+  expect(await orders()).toEqual([])
+  const stop = new AbortController()
+  await expect(mosaik([...command, '--exclude', 'stock'], { signal: stop.signal, onValue: () => stop.abort() })).rejects.toMatchObject({
+    code: 'ERR_INTERRUPTED',
+    message: expect.stringContaining('the group sql is back, but the rest is not: 0 of 1 collection restored'),
+  })
+  expect(await orders()).toEqual(['hat'])
+})
+
+it('keeps the good file without the key, with a wrong one, and once a group has failed', async () => {
+  const { network, mosaik, path } = await startShop()
+  const machine = { ...ledger(), apply: (by) => by.cents.toFixed() }
+  const failing = network.groups.join({ key: groupKey('sesame'), machine })
+  await failing.execute({ cents: 1 })
+  const file = path('shop.gz')
+  await mosaik(['backup', file, ...KEY])
+  const good = readFileSync(file)
+  const incomplete = (text) => ({ code: 'ERR_INCOMPLETE', message: expect.stringMatching(text) })
+  await expect(mosaik(['backup', file, '--exclude', 'ledger'])).rejects.toMatchObject(incomplete(/group sql: the group has a key/))
+  await expect(mosaik(['backup', file, '--exclude', 'ledger', '--group-secret', 'other'])).rejects.toMatchObject(
+    incomplete(/group sql: .* another key/),
+  )
+  await expect(failing.execute({})).rejects.toThrow()
+  await expect(mosaik(['backup', file, ...KEY])).rejects.toMatchObject(incomplete(/group ledger: .*has failed on/))
+  expect(readFileSync(file)).toEqual(good)
+  expect(await mosaik(['restore', `${file}.incomplete`, '--check'])).toMatchObject([{ name: 'prices' }, { name: 'sql' }])
+  expect(await mosaik(['backup', file, '--exclude', 'ledger', '--exclude', 'sql'])).toMatchObject([{ name: 'prices' }])
+})
+
+it('lets the key select among groups of one name', async () => {
+  const { node, mosaik, warnings, path } = await startShop()
+  const second = await node('second', { existing: true })
+  openSql(second, { key: groupKey('mistyped') })
+  await openSql(await node('third'), { key: groupKey('tenant') }).execute('CREATE TABLE orders (item)')
+  await mosaik(['backup', path('shop.db'), '--only', 'sql', ...KEY])
+  expect(ordersIn(path('shop.db'))).toEqual(['hat'])
+  expect(warnings.filter((text) => text.includes('the key selects another group'))).toHaveLength(2)
+  const all = [...KEY, '--group-secret', 'tenant']
+  expect(await mosaik(['backup', path('both.gz'), '--only', 'sql', ...all])).toHaveLength(2)
+  expect(await mosaik(['restore', path('both.gz'), '--replace', ...all])).toHaveLength(2)
+  await expect(mosaik(['restore', path('shop.db'), '--replace', ...all])).rejects.toThrow('the keys fit 2 running databases')
+  await expect(mosaik(['backup', path('shop.db'), '--only', 'sql', ...KEY, '--group-secret', 'mistyped'])).rejects.toThrow('incomplete')
+})
+
+it('changes nothing if the file has a group with its own machine, and names steps that work', async () => {
+  const { network, node, prices, orders, damage, mosaik, path } = await startShop()
+  const notes = () =>
+    sqliteMachine({
+      name: 'notes',
+      setup: (db) => db.exec('CREATE TABLE t (v)'),
+      apply: (db) => db.exec('INSERT INTO t VALUES (1)'),
+      query: (db) => db.prepare('SELECT v FROM t').get().v,
+    })
+  await network.groups.join({ key: groupKey('sesame'), machine: ledger() }).execute(500)
+  await network.groups.join({ key: groupKey('sesame'), machine: notes() }).execute(0)
+  const file = path('all.gz')
+  await mosaik(['backup', file, ...KEY])
+  await damage()
+  const { code, message } = await mosaik(['restore', file, '--replace', ...KEY]).catch((error) => error)
+  expect([code, await orders(), await prices.fetch('hat')]).toEqual(['ERR_NOT_ALLOWED', [], undefined])
+  await mosaik(['restore', file, .../--only \w+ --extract/.exec(message)[0].split(' '), path('notes.db')])
+  await mosaik(['restore', file, '--only', 'ledger', '--extract', path('ledger.gz')])
+  expect(gunzipSync(readFileSync(path('ledger.gz'))).toString('latin1', 0, 16)).toBe('mosaik-backup 3\n')
+  const { groups } = await node('second')
+  const restored = [
+    groups.join({ key: groupKey('new'), machine: notes(), restore: { from: path('notes.db') } }),
+    groups.join({ key: groupKey('new'), machine: ledger(), restore: readFileSync(file) }),
+  ]
+  expect(await Promise.all(restored.map((group) => group.query(0)))).toMatchObject([{ result: 1 }, { result: 500 }])
+  await mosaik(['restore', file, '--replace', ...KEY, '--exclude', 'ledger', '--exclude', 'notes'])
+  expect([await orders(), await prices.fetch('hat')]).toEqual([['hat'], 7])
+})
+
+it('restores a file that has a group without a machine', async () => {
+  const { network, prices, damage, mosaik, path } = await startShop()
+  await network.groups.join({ key: groupKey('sesame'), name: 'leader' }).when.online()
+  expect(await mosaik(['backup', path('old.gz'), '--only', 'shop', '--only', 'leader', ...KEY])).toHaveLength(2)
+  await damage()
+  await mosaik(['restore', path('old.gz')])
+  expect(await prices.fetch('hat')).toBe(7)
+})
+
+it('restores a plain file of another program: open with a write-ahead log, or compressed', async () => {
+  const { orders, mosaik, path } = await startShop()
+  using db = new DatabaseSync(path('other.db'))
+  db.exec("CREATE TABLE orders (item); INSERT INTO orders VALUES ('cap')")
+  writeFileSync(path('other.db.gz'), gzipSync(readFileSync(path('other.db'))))
+  db.exec("PRAGMA journal_mode = WAL; INSERT INTO orders VALUES ('scarf')")
+  await mosaik(['restore', path('other.db'), '--replace', ...KEY])
+  expect(await orders()).toEqual(['cap', 'scarf'])
+  await mosaik(['restore', path('other.db.gz'), '--replace', ...KEY])
+  expect(await orders()).toEqual(['cap'])
+  writeFileSync(path('cut.db'), readFileSync(path('other.db')).subarray(0, 5_000))
+  for (const flag of ['--replace', '--check'])
+    await expect(mosaik(['restore', path('cut.db'), flag, ...KEY])).rejects.toMatchObject({ code: 'ERR_INVALID_DATUM' })
+  expect(await orders()).toEqual(['cap'])
+})
+
+it('changes nothing below level 6', async () => {
+  const { prices, damage, mosaik, path } = await startShop({ groups: { compatibleWith: '0.13' } })
+  await mosaik(['backup', path('shop.gz'), ...KEY])
+  await damage()
+  await expect(mosaik(['restore', path('shop.gz'), '--replace', ...KEY])).rejects.toThrow(/nothing was changed.*upgrade\(\)/)
+  expect(await prices.fetch('hat')).toBeUndefined()
+})
+
+it('writes the documented format, extracts SQLite from it, and refuses a damaged file without leaving a copy', async () => {
+  const { mosaik, path } = await startShop()
+  await mosaik(['backup', path('shop.gz'), ...KEY])
+  const plain = gunzipSync(readFileSync(path('shop.gz')))
+  expect(plain.toString('latin1', 0, 16)).toBe('mosaik-backup 4\n')
+  expect(plain.subarray(-32)).toEqual(createHash('sha256').update(plain.subarray(0, -32)).digest())
+  const records = []
+  for (let at = 16; at < plain.length - 32; at += records.at(-1).length)
+    records.push(plain.subarray(at, at + 7 + plain.readUIntBE(at + 1, 6)))
+  expect(records.map(([type]) => type)).toEqual([1, 2, 3, 4, 5])
+  // A copy that has broken off is followed by another.
+  const body = Buffer.concat([plain.subarray(0, 16), ...[0, 1, 2, 1, 2, 3, 4].map((i) => records[i])])
+  const retried = Buffer.concat([body, createHash('sha256').update(body).digest()])
+  const scratch = temporary()
+  vi.stubEnv('TMPDIR', scratch)
+  onTestFinished(() => vi.unstubAllEnvs())
+  const extract = (bytes) => {
+    writeFileSync(path('copy'), bytes)
+    return mosaik(['restore', path('copy'), '--extract', path('shop.db')])
+  }
+  const flipped = (at) => Buffer.from(plain).fill(plain.at(at) ^ 64, at, at + 1)
+  const damaged = [plain.subarray(0, -1), plain.subarray(0, 5_000), gzipSync(plain).subarray(0, -5), Buffer.concat([plain, plain])]
+  for (const bytes of [...damaged, ...[16, 17, 60, 5_000, plain.length - 40].map(flipped)])
+    await expect(extract(bytes)).rejects.toThrow('truncated or corrupt')
+  expect(existsSync(path('shop.db'))).toBe(false)
+  for (const bytes of [plain, gzipSync(gzipSync(plain)), retried]) {
+    await extract(bytes)
+    expect(readFileSync(path('shop.db'))).toEqual(records[2].subarray(7))
+  }
+  expect([ordersIn(path('shop.db')), readdirSync(scratch)]).toEqual([['hat'], []])
+  await expect(mosaik(['restore', path('copy'), '--extract', path('copy')])).rejects.toThrow('would replace the backup')
+})
