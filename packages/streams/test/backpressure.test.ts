@@ -85,6 +85,41 @@ describe('by default', () => {
     }),
   )
 
+  test.for(['a slow link', 'small items before a large one'])('a consumer with %s stays, although no item moves for minutes', (cause) =>
+    scenario(async ({ world, a, b, c }) => {
+      const producer = a.streams.produce(Blobs, { bufferSize: 1 })
+      collect(b.streams.consume(Blobs))
+      const slow = c.streams.consume(Blobs)
+      await producer.when.subscribed({ minimumOf: 2 })
+      const isLink = cause === 'a slow link'
+      if (isLink) world.sim.shapePath(a.endpoint, c.endpoint, { bandwidth: 20_000 })
+      const sizes = isLink ? [3, 3, 3, 3] : [...Array(15).fill(2), 15, 1, 1]
+      const sent = sendAll(
+        producer,
+        sizes.map((size) => new Uint8Array(size * 2 ** 20)),
+      )
+      for (const size of sizes) {
+        await sleep(world.sim.clock, 20_000)
+        expect((await slow.receive()).length).toBe(size * 2 ** 20)
+      }
+      await sent
+    }),
+  )
+
+  test('a paused consumer is not cut off for the sake of one that has stopped reading', () =>
+    scenario(async ({ world, a, b, c }) => {
+      const producer = a.streams.produce(Numbers, { bufferSize: 1 })
+      const paused = b.streams.consume(Numbers, { bufferSize: 1, where: { to: 'b' } })
+      c.streams.consume(Numbers, { bufferSize: 1, where: { to: 'c' } })
+      await producer.when.subscribed({ minimumOf: 2 })
+      await sendAll(producer, Array(3).fill({ to: 'c' }))
+      await producer.when.subscribed({ minimumOf: 2 })
+      const sent = sendAll(producer, Array(5).fill({ to: 'b' }))
+      await world.pass('5m')
+      expect(await take(paused, 5)).toHaveLength(5)
+      await sent
+    }))
+
   test('a consumer that does not read does not block items that only another one wants', () =>
     scenario(async ({ a, b, c }) => {
       const producer = a.streams.produce(Numbers, { bufferSize: 1 })

@@ -49,6 +49,21 @@ it('on a local network, a frozen consumer delays the first send by 1 s, and caus
     expect(warnings).toEqual([expect.stringContaining('has subscribed too late for the first items')])
   }))
 
+it('a watcher that subscribes late causes no warning', () =>
+  stage(1, async ({ world, node, pass }) => {
+    const { warnings, logger } = listener()
+    const shop = await node({ logger })
+    const watcher = await node({ logger: false, discovery: { tags: ['mosaik-watcher'] } })
+    watcher.streams.consume(Prices)
+    shop.streams.consume(Prices, { includeLocal: true })
+    await pass(5_000)
+    world.pause(watcher)
+    await shop.streams.produce(Prices).send(1)
+    world.resume(watcher)
+    await pass(5_000)
+    expect(warnings).toEqual([])
+  }))
+
 it('a rollout of nodes that produce and consume logs no warning', () =>
   stage(1, async ({ world, node, pass }) => {
     const { warnings, logger } = listener()

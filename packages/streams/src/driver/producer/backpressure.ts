@@ -51,7 +51,7 @@ export class Backpressure {
       standstill.hasWarned = true
       this.#options.onBlocked(consumer)
     }
-    if (!isAnotherStarved) {
+    if (!isAnotherStarved || consumer.hasCredit) {
       standstill.starvesSince = undefined
       return true
     }

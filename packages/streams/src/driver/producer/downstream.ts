@@ -195,6 +195,11 @@ export class Downstream implements Countable {
     return !this.#over && this.#link !== undefined
   }
 
+  /** Whether the consumer has room for the next queued item, which thus waits only for the link. */
+  get hasCredit(): boolean {
+    return this.#backlog.waiting > 0 && this.#window.allows(this.#backlog.next().length)
+  }
+
   get peer(): PeerView {
     return this.channel.peer
   }
@@ -406,7 +411,6 @@ export class Downstream implements Countable {
     if (received <= this.#delivered.value) return
     const isLast = received === this.#pushed - this.#backlog.waiting
     this.confirmedAt = this.#context.clock.monotonic() - (isLast ? CONFIRM_MS[this.#lagging] : 0)
-    this.standstill = undefined
     this.#delivered.set(received)
     this.#onProgress()
   }

@@ -40,7 +40,7 @@ export class ProducerWarnings {
 
   blocked(consumer: PeerId): void {
     this.#logger.warn(
-      "sends of %s have waited 10 s for the consumer on %s, which reads nothing; check that it reads, or close it. If other consumers wait, it is cut off after %d s, or at once with lagging: 'disconnect'",
+      "sends of %s have waited 10 s for the consumer on %s; check its link and that it reads, or close it. One that reads nothing for %d s while others wait is cut off; with lagging: 'disconnect', that happens at once",
       this.#name,
       consumer,
       UNREAD_MS / 1_000,
