@@ -1,5 +1,6 @@
 import { fileLog } from 'mosaik'
 import { createDiscovery } from 'mosaik/discovery'
+import { createFunctions } from 'mosaik/functions'
 import { simWorld } from 'mosaik/testing'
 import { describe, expect, it } from 'vitest'
 import * as asClient from './recipes/devices/client.ts'
@@ -17,7 +18,8 @@ const WAYS = {
     },
     async device(world, bootstrap, source, signal) {
       const host = await world.endpoint('fleet', { logger: false })
-      return { host, add: startDevice(await createDiscovery(host, { bootstrap }), source, signal) }
+      const discovery = await createDiscovery(host, { bootstrap })
+      return { host, add: startDevice({ discovery, functions: createFunctions(discovery) }, source, signal) }
     },
   },
   "'examples/recipes/devices/client.ts'": {

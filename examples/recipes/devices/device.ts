@@ -1,15 +1,15 @@
 import { sleep } from 'mosaik/core'
 import type { Discovery } from 'mosaik/discovery'
-import { createFunctions } from 'mosaik/functions'
+import type { Functions } from 'mosaik/functions'
 import { Report } from './report.ts'
 
 const MAX_PENDING = 1_000_000
 const MAX_BATCH = 10_000
 
 /** Reports readings until `signal` is aborted. `source` must be new at each start, such as the device's name and a UUID. */
-export function startDevice(discovery: Discovery, source: string, signal: AbortSignal) {
+export function startDevice({ discovery, functions }: { discovery: Discovery; functions: Functions }, source: string, signal: AbortSignal) {
   const { clock, logger } = discovery.endpoint
-  const caller = createFunctions(discovery).caller(Report)
+  const caller = functions.caller(Report)
   const pending: number[] = []
   let offset = 0
 

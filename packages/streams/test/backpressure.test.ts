@@ -198,6 +198,55 @@ describe('by default', () => {
       expect([got.length, producer.consumers.length]).toEqual([40, 1])
     }))
 
+  test('flush reports a crashed consumer once, and then serves the others without it', () =>
+    scenario(async ({ world, a, b, c }) => {
+      const producer = a.streams.produce(Numbers)
+      const { got } = collect(b.streams.consume(Numbers))
+      c.streams.consume(Numbers)
+      await producer.when.subscribed({ minimumOf: 2 })
+      await world.pass('1s')
+      world.sim.crash(c.endpoint)
+      const errors = []
+      for (const n of range(0, 50)) {
+        await producer.send(n)
+        expect(
+          await timed(
+            world,
+            producer.flush().catch((error) => errors.push(error.message)),
+          ),
+        ).toBeLessThan(n === 0 ? 4.5 : 0.1)
+        await world.pass('1s')
+      }
+      expect([got, errors]).toEqual([range(0, 50), [expect.stringContaining(c.endpoint.id)]])
+    }))
+
+  test.for([1, 2])('flush waits for one of %d consumers while that can resume soon enough', (count) =>
+    scenario(async ({ world, a, b, c }) => {
+      const producer = a.streams.produce(Numbers)
+      const [consumer] = [b, c].slice(0, count).map(({ streams }) => streams.consume(Numbers))
+      await producer.when.subscribed({ minimumOf: count })
+      await world.pass('1s')
+      if (count === 1) world.sim.clock.after(20_000, world.sim.partition([a.endpoint], [b.endpoint]))
+      await producer.send(1)
+      world.sim.breakConnection(a.endpoint, b.endpoint)
+      await producer.flush()
+      expect(consumer.tryReceive()).toEqual({ ok: true, datum: 1 })
+    }),
+  )
+
+  test('undelivered gets the items of a crashed consumer', () =>
+    scenario(async ({ world, a, b }) => {
+      const missed = []
+      const producer = a.streams.produce(Numbers, { onlineWhen: { minimumOf: 0 }, undelivered: (n) => missed.push(n) })
+      await b.streams.consume(Numbers).when.subscribed()
+      await producer.send(0)
+      await world.pass('1s')
+      world.sim.crash(b.endpoint)
+      await world.pass('6s')
+      await sendAll(producer, [1, 2])
+      expect(missed).toEqual([1, 2])
+    }))
+
   test('a disconnected consumer gives its place to a new one', () =>
     scenario(async ({ world, a, b, c }) => {
       const producer = a.streams.produce(Numbers, { maxConsumers: 1 })

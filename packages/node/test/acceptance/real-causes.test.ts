@@ -48,6 +48,18 @@ it.each(['producer', 'consumer'])("a producer that waits names the %s's expired 
   }),
 )
 
+it('a producer that waits does not blame a watcher that it has refused', () =>
+  stage(1, async ({ node, pass }) => {
+    const { warnings, logger } = listener()
+    const sensor = await node({ logger })
+    const watcher = await node({ logger: false, discovery: { tags: ['mosaik-watcher'] } })
+    watcher.streams.consume(Readings)
+    const producer = sensor.streams.produce(Readings, { require: (peer) => peer.hasTag('collector') })
+    producer.send(1).catch(() => {})
+    await pass(11_000)
+    expect(warnings).toEqual([expect.stringContaining('a consumer needs the same name and version')])
+  }))
+
 it('a call says that a handler is unreachable, and only of a running one that it does not serve the function', () =>
   stage(1, async ({ world, nodes, pass }) => {
     const [hub, device, other] = await nodes(3, { logger: false })

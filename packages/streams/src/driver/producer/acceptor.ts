@@ -69,7 +69,7 @@ export class SubscriptionAcceptor {
     if (this.#offered(link, subscribe) !== producer)
       throw new Refusal(StreamCloseReasons.StreamNotFound, 'the producer was closed while the request was being checked')
     if (!decision.allowed) {
-      producer.dismiss(link.peerId, subscribe, decision.reason)
+      producer.dismiss(entry, subscribe, decision.reason)
       throw new Refusal(decision.reason, undefined, producer)
     }
     const admitted = producer.admit({ link, entry, subscribe, matches, until: decision.until })

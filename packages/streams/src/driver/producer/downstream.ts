@@ -56,6 +56,8 @@ export interface DownstreamHost {
 const SUSPENDED_ITEMS = 65_536
 /** Maximum time in ms that `caughtUp` and `drain` wait for a queue to become empty. */
 const CATCH_UP_MS = 2_000
+/** Time after a lost connection from which `flush` need not wait for the consumer, ms. A connection that merely broke is back by then. */
+const AWAY_MS = 500
 
 export interface DownstreamOptions {
   readonly context: StreamsContext
@@ -101,6 +103,9 @@ export class Downstream implements Countable {
   confirmedAt: number = -Infinity
   /** Set by `Backpressure`, and cleared when the consumer reads, or an item moves towards it. */
   standstill: Standstill | undefined
+  /** Whether `flush` has reported the consumer since it lost its connection. */
+  isReported = false
+  #isAway = false
   readonly #host: DownstreamHost
   readonly #metrics: ProducerMetrics
   readonly #logger: Logger
@@ -129,8 +134,8 @@ export class Downstream implements Countable {
   /** Number of items that were queued or sent. */
   #pushed = 0
   /** Number of those that the consumer node has confirmed. It is `Infinity` once the rest have been counted as lost. */
-  readonly #delivered = createWatch(0)
-  /** Counts the events that renew the wait of `drain`: confirmations, and under `backpressure` a lost or restored connection. */
+  #delivered = 0
+  /** Counts the events that `drain` and `delivered` wait for: confirmations, the end, and under `backpressure` changes of the connection. */
   readonly #progress = createWatch(0)
   #linkReady = true
   #over = false
@@ -215,7 +220,7 @@ export class Downstream implements Countable {
 
   /** Number of items that have yet to reach the consumer node, as far as this node knows. */
   get pending(): number {
-    return Math.max(0, this.#pushed - this.#delivered.value)
+    return Math.max(0, this.#pushed - this.#delivered)
   }
 
   /**
@@ -247,6 +252,8 @@ export class Downstream implements Countable {
     this.#link = undefined
     replaced?.abort(SUPERSEDED)
     this.#stopWaiting()
+    this.#isAway = false
+    this.isReported = false
     this.#confirm(received)
     this.#backlog.rewind()
     this.#expected = received
@@ -268,10 +275,15 @@ export class Downstream implements Countable {
     this.channel.dropped += 1
   }
 
-  /** Resolves when each item so far has been delivered, or counted as lost. */
-  async delivered(options: WaitOptions): Promise<void> {
+  /**
+   * Resolves to true when each item so far has been delivered, or counted as lost. Resolves to false if the consumer has been
+   * disconnected for `AWAY_MS`, and `mayGiveUp` agrees.
+   */
+  async delivered(options: WaitOptions, mayGiveUp: () => boolean): Promise<boolean> {
     const count = this.#pushed
-    await this.#delivered.until(() => this.#pushed - this.pending >= count, options)
+    const isDone = (): boolean => this.#pushed - this.pending >= count
+    await this.#progress.until(() => isDone() || (this.#isAway && mayGiveUp()), options)
+    return isDone()
   }
 
   /**
@@ -282,9 +294,15 @@ export class Downstream implements Countable {
     if (!isLossless(this.#lagging)) return await this.#atMost(CATCH_UP_MS, this.#emptied())
     for (let before = -1; this.pending > 0 && this.#progress.value !== before;) {
       before = this.#progress.value
-      const isAbsent = this.#lagging === 'backpressure' && (!this.connected || this.standstill?.isSpent === true)
-      await this.#atMost(isAbsent ? CATCH_UP_MS : KEEP_MS, this.#progress.changed())
+      await this.#atMost(this.#patienceMs, this.#progress.changed())
     }
+  }
+
+  /** Time for which `drain` waits for further progress. For a disconnected consumer, it adds up to at most `CATCH_UP_MS`. */
+  get #patienceMs(): number {
+    if (this.#lagging !== 'backpressure') return KEEP_MS
+    if (this.#isAway) return CATCH_UP_MS - AWAY_MS
+    return this.connected && this.standstill?.isSpent !== true ? KEEP_MS : CATCH_UP_MS
   }
 
   /**
@@ -361,8 +379,13 @@ export class Downstream implements Countable {
     )
     const stopRedialing = this.#context.redialer.start(channel.peerId)
     const cancelEnd = this.#context.clock.after(KEEP_MS, () => this.#end(reason))
+    const cancelAway = this.#context.clock.after(AWAY_MS, () => {
+      this.#isAway = this.#lagging === 'backpressure'
+      if (this.#isAway) this.#onProgress()
+    })
     this.#stopWaiting = () => {
       stopRedialing()
+      cancelAway()
       cancelEnd()
     }
     this.#host.onSuspended()
@@ -398,7 +421,7 @@ export class Downstream implements Countable {
 
   #lose(reason: CloseReason, count: number): void {
     if (count > 0) this.#host.onLost(this, reason, count)
-    this.#delivered.set(Infinity)
+    this.#delivered = Infinity
     this.#onProgress()
   }
 
@@ -408,10 +431,10 @@ export class Downstream implements Countable {
 
   #confirm(received: number): void {
     this.#backlog.confirm(received)
-    if (received <= this.#delivered.value) return
+    if (received <= this.#delivered) return
     const isLast = received === this.#pushed - this.#backlog.waiting
     this.confirmedAt = this.#context.clock.monotonic() - (isLast ? CONFIRM_MS[this.#lagging] : 0)
-    this.#delivered.set(received)
+    this.#delivered = received
     this.#onProgress()
   }
 

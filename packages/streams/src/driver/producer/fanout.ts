@@ -1,4 +1,4 @@
-import { type Clock, type Codec, MosaikError } from '@mosaik/core'
+import { type Clock, type CloseReason, CloseReasons, type Codec, MosaikError } from '@mosaik/core'
 import { closedError, createSlabAllocator } from '@mosaik/core/internal'
 import { isLossless } from '../../logic/lagging.ts'
 import type { Lagging, Sent } from '../../types.ts'
@@ -20,12 +20,16 @@ export const MAX_WAITING = 65_536
  */
 const MAX_WAITING_BYTES = 256 * 1024 * 1024
 
+const GIVEN_UP: CloseReason = { ...CloseReasons.UnexpectedClose, detail: 'its items go to undelivered while it is disconnected' }
+
 export interface FanoutOptions {
   readonly what: string
   readonly codec: Codec<unknown>
   readonly lagging: Lagging
   /** Whether a datum is accepted even if all queues are full. */
   readonly neverWaits: boolean
+  /** Whether a datum that matches only disconnected consumers ends their subscriptions, so that it goes to `undelivered` instead. */
+  readonly givesUpAbsent: boolean
   readonly clock: Clock
   readonly missedItems: MissedItems
   readonly losses: LossReport
@@ -179,7 +183,8 @@ export class Fanout {
     const matching = this.#selective ? downstreams.filter((downstream) => downstream.matches?.(datum) ?? true) : downstreams
     if (!allHaveRoom(matching) && !this.#mayPass(matching, canWait)) return false
     this.#options.watchers.show(datum, bytes)
-    if (matching.length === 0) {
+    if (matching.length === 0 || (this.#options.givesUpAbsent && !matching.some(isConnected))) {
+      for (const absent of matching) absent.endIfSuspended(GIVEN_UP)
       this.#countMissed(datum)
       this.#options.undelivered(datum)
       return true
@@ -316,6 +321,10 @@ export class Fanout {
   #refusal(datum: unknown): MosaikError {
     return closedError(`the ${this.#options.what}`, { datum })
   }
+}
+
+function isConnected(consumer: Downstream): boolean {
+  return consumer.connected
 }
 
 function allHaveRoom(consumers: readonly Downstream[]): boolean {

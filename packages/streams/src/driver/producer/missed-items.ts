@@ -78,9 +78,9 @@ export class MissedItems {
   }
 
   /** Notes that an ended subscription has lost items. */
-  onLost(key: string): void {
+  onLost(key: string, isReported: boolean): void {
     const absence = this.#absent.get(key)
-    if (absence !== undefined) absence.loss = 'added'
+    if (absence !== undefined) absence.loss = isReported ? 'reported' : 'added'
   }
 
   /** A lost connection fails one `flush`. A consumer that was too slow still runs, so its further losses are reported too. */

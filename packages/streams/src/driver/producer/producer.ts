@@ -95,6 +95,7 @@ export class StreamProducer implements Producer<unknown> {
       what,
       codec: parts.directCodec,
       lagging: settings.lagging,
+      givesUpAbsent: settings.lagging === 'backpressure' && settings.undelivered !== undefined,
       neverWaits: settings.pubSub !== undefined,
       clock,
       missedItems: this.#missedItems,
@@ -214,7 +215,7 @@ export class StreamProducer implements Producer<unknown> {
     warnUnknownOptions(this.#context.logger, waitNames, options)
     const { reported } = this.#losses
     const delivered = abortable(this.#fanout.sendsSettled(), options.signal).then(() =>
-      Promise.all(Array.from(this.#unsettled, (downstream) => downstream.delivered(options))),
+      Promise.all(Array.from(this.#unsettled, (downstream) => this.#awaitDelivery(downstream, options))),
     )
     await explained(delivered, options.signal, () => {
       const left = this.#unsettled.values().reduce((sum, { pending }) => sum + pending, 0)
@@ -318,9 +319,9 @@ export class StreamProducer implements Producer<unknown> {
    * consumer may then subscribe again, and be refused by the producer's rules or by a ticket check. `subscribe` is that
    * refused request. Only the subscription with the same filter is ended.
    */
-  dismiss(peerId: PeerId, subscribe: Subscribe, reason: CloseReason): void {
-    const key = subscriptionKey(peerId, subscribe)
-    this.#warnings.onRefused(peerId, reason)
+  dismiss(peer: PeerEntry, subscribe: Subscribe, reason: CloseReason): void {
+    const key = subscriptionKey(peer.peerId, subscribe)
+    if (!isWatcher(this.#context, peer)) this.#warnings.onRefused(peer.peerId, reason)
     for (const downstream of this.#fanout.downstreams) if (downstream.key === key) downstream.endIfSuspended(reason)
   }
 
@@ -393,6 +394,14 @@ export class StreamProducer implements Producer<unknown> {
     return downstreams.filter(({ connected }) => connected)
   }
 
+  /** A program that flushes between its sends must not pause the other consumers for one that has crashed. */
+  async #awaitDelivery(downstream: Downstream, options: WaitOptions): Promise<void> {
+    const isDelivered = await downstream.delivered(options, () => this.#fanout.downstreams.some(({ connected }) => connected))
+    if (isDelivered || downstream.isReported) return
+    downstream.isReported = true
+    this.#losses.add(downstream.channel.peerId, downstream.pending)
+  }
+
   #expects(entry: PeerEntry): boolean {
     return entry.consumed?.has(this.id) === true && entry.unreachableSince === undefined && this.#context.allows(this.settings.rules, entry)
   }
@@ -436,9 +445,9 @@ export class StreamProducer implements Producer<unknown> {
     this.#metrics.dropped.add(count)
   }
 
-  #onLost({ channel, key }: Downstream, reason: CloseReason, count: number): void {
-    this.#losses.add(channel.peerId, count)
-    this.#missedItems.onLost(key)
+  #onLost({ channel, key, isReported }: Downstream, reason: CloseReason, count: number): void {
+    if (!isReported) this.#losses.add(channel.peerId, count)
+    this.#missedItems.onLost(key, isReported)
     this.#countDropped(count)
     if (this.#closing.hasBegun) this.#warnings.leftAtClose(channel.peerId, count)
     else this.#warnings.lost(channel.peerId, reason, count)
