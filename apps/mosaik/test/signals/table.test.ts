@@ -35,7 +35,7 @@ const TABLE = [
   ['r3 has another lineage',             { unready: 'r3',        doctor: 1, ls: 'at-risk',  page: 'critical', says: 'End a conflict', only: ['sql', 'auction'] }],
   ['r3 has another lineage',             { unready: 'r3',        doctor: 0, ls: 'at-risk',  page: 'warning',  says: 'On r3: this member keeps its Raft log', only: ['shop'] }],
   ['all disks short',                    { unready: '',          doctor: 0, ls: 'ok',       page: 'warning',  says: 'will soon refuse writes' }],
-  ['all disks full',                     { unready: '',          doctor: 1, ls: 'full',     page: 'critical', says: 'full on r1, r2, r3: the disk of', only: ['shop', 'sql'] }],
+  ['all disks full',                     { unready: '',          doctor: 1, ls: 'full',     page: 'critical', says: 'for the next snapshots, plus a reserve', only: ['shop', 'sql'] }],
   ['all disks full',                     { unready: '',          doctor: 1, ls: 'ok',       page: 'critical', says: 'enlarge the volume', only: ['auction'] }],
   ['at the memory limit',                { unready: '',          doctor: 1, ls: 'full',     page: 'critical', says: 'memoryLimit is 2.0 MiB', only: ['shop'] }],
   ['r3 killed',                          { unready: '',          doctor: 1, ls: 'at-risk',  page: 'warning',  says: 'Start r3 again', guesses: true }],
