@@ -288,6 +288,25 @@ groups:
           summary: A lease of {{ $labels.name }} was lost on {{ $labels.instance }}, so its locks, jobs or cursors passed to other nodes.
           description: Look for a blocked event loop or a network outage on the node. Move blocking work into threads, or raise `leaseTimeout`.
 
+      # Every node with the outbox reports the same rows, so these two rules also fire once for each deployment.
+      - alert: MosaikOutboxWaiting
+        expr: |
+          max by (cluster, env, namespace, job, network, name) (label_replace(mosaik_outbox_wait_seconds, "name", "$1", "queue", "(.*)")) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A job of {{ $labels.name }} has waited in its outbox for {{ $value | humanizeDuration }}.
+          description: Check whether the queue is at its capacity, and whether its database has a leader. The log of the node gives the cause.
+
+      - alert: MosaikOutboxRejected
+        expr: |
+          max by (cluster, env, namespace, job, network, name) (label_replace(mosaik_outbox_rejected, "name", "$1", "queue", "(.*)")) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The outbox of {{ $labels.name }} has rows that do not fit the queue.
+          description: Read the column `error` of the outbox's table, then correct or delete those rows.
+
       - alert: MosaikStreamDropsItems
         expr: |
           (

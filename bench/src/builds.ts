@@ -36,6 +36,7 @@ async function buildRoles(dist: string): Promise<Build> {
     '@mosaik/sqlite/http': built('sqlite-http.js'),
     '@mosaik/sqlite/testing': built('sqlite-testing.js'),
     '@mosaik/adapters/bullmq': built('adapters-bullmq.js'),
+    '@mosaik/adapters/outbox': built('adapters-outbox.js'),
   }
   await build({
     input: SOURCE_ROLES,

@@ -18,6 +18,7 @@ import { functions } from './rows/functions.ts'
 import { largeState } from './rows/large-state.ts'
 import { networkSize } from './rows/network-size.ts'
 import { original } from './rows/original.ts'
+import { outbox } from './rows/outbox.ts'
 import { asDeployed } from './rows/service.ts'
 import { simulatedClients } from './rows/simulated-clients.ts'
 import { sqlHttp } from './rows/sql-http.ts'
@@ -58,6 +59,7 @@ const TABLES = [
   'large',
   'sqlite',
   'drizzle',
+  'outbox',
   'http',
   'functions',
   'coordination',
@@ -81,6 +83,7 @@ const allBenches: readonly Bench[] = [
   largeState,
   sqlite,
   drizzle,
+  outbox,
   sqlHttp,
   functions,
   coordination,

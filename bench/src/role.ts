@@ -19,6 +19,7 @@ const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
   sqlite: () => import('./roles/sqlite.ts'),
   'sqlite-cost': () => import('./roles/sqlite-cost.ts'),
   drizzle: () => import('./roles/drizzle.ts'),
+  outbox: () => import('./roles/outbox.ts'),
   'sql-http': () => import('./roles/sql-http.ts'),
   machine: () => import('./roles/machine.ts'),
   'function-handler': () => import('./roles/function-handler.ts'),

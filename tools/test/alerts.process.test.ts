@@ -74,6 +74,18 @@ const CASES: Readonly<Record<string, Case>> = {
   MosaikCursorLagging: { ...ofGroup('', '0+100x120', '5x20 90000x5 5x90'), series: `mosaik_collections_topic_lag{${GROUP},cursor="c"}` },
   MosaikEntriesSkipped: once('mosaik_collections_topic_skipped*'),
   MosaikLeaseLost: once('mosaik_collections_leases_lost*'),
+  MosaikOutboxWaiting: {
+    series: `mosaik_outbox_wait_seconds{${NETWORK},queue="mails"}`,
+    bad: '0+60x120',
+    harmless: '0+60x4 0x100',
+    name: 'mails',
+  },
+  MosaikOutboxRejected: {
+    series: `mosaik_outbox_rejected{${NETWORK},queue="mails"}`,
+    bad: '0x50 1x70',
+    harmless: '0x20 1 1 0x90',
+    name: 'mails',
+  },
   MosaikStreamDropsItems: steady(`mosaik_streams_producer_items_dropped*{${NETWORK},stream="s"}`, 'orders'),
   MosaikStreamSkipsItems: steady(`mosaik_streams_consumer_items_invalid*{${NETWORK},stream="s"}`, 'orders'),
   MosaikConnectionsRefused: steady(`mosaik_network_connections_refused*{${NETWORK},reason="secret"}`, 'shop'),

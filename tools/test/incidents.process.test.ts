@@ -4,8 +4,10 @@ import { generateJwtKey, issueJwt } from '@mosaik/core/jwt'
 import { defineMap, defineStream, defineTopic, defineWorkQueue, groupKey } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
+import { openOutbox } from '../../packages/adapters/src/outbox.ts'
 import { networkMetrics, publishNetworkName } from '../../packages/libp2p/src/metrics.ts'
 import { type Deployment, type DeploymentOptions, inDeployment } from '../../packages/node/test/deployment.ts'
+import { openSql } from '../../packages/sqlite/src/index.ts'
 import { sqlMachine } from '../../packages/sqlite/test/support.ts'
 import { canRun } from './prerequisite.ts'
 import { missingPromtool, ruleProblems, RULES } from './promtool.ts'
@@ -235,6 +237,17 @@ const INCIDENTS: Readonly<Record<string, Incident>> = {
       shop.replicas[2].volume.shape({ size: 2 ** 30, writeLatency: Infinity })
       await Promise.all(Array.from({ length: 1_000 }, () => shop.order()))
       await scrape(17)
+    },
+  },
+  'an outbox has a row that does not fit, and a full queue': {
+    fires: ['OutboxWaiting web receipts', 'OutboxRejected web receipts'],
+    volume: 2 ** 30,
+    async play({ replicas, web: [web] }, scrape) {
+      for (const { network } of replicas) openSql(network, { key: groupKey('sql') })
+      const sql = openSql(web.network, { key: groupKey('sql') })
+      const receipts = await openOutbox(sql, web.db, defineWorkQueue('receipts', { data: z.number() }, { capacity: 1 }))
+      await sql.batch([`INSERT INTO mosaik_jobs (queue, data) VALUES ('receipts', '"text"')`, receipts.toAdd(1), receipts.toAdd(2)])
+      await scrape(21)
     },
   },
 }

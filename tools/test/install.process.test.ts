@@ -198,7 +198,7 @@ it('each adapter loads with only its own library, by import and by require', asy
     'rate-limiter-flexible': 'rate-limiter-flexible',
     'graphql-subscriptions': 'graphql-subscriptions',
   }
-  for (const entry of ['bullmq', 'session', 'keyv', 'unstorage', 'rate-limit', ...Object.keys(libraries)]) {
+  for (const entry of ['bullmq', 'session', 'keyv', 'outbox', 'unstorage', 'rate-limit', ...Object.keys(libraries)]) {
     const library = `node_modules/${libraries[entry]}`
     if (entry in libraries) symlinkSync(realpathSync(join(root, library)), join(project.path, library))
     const load = `const entry = 'mosaik/adapters/${entry}', required = require(entry)

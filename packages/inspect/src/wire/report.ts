@@ -339,7 +339,8 @@ function readQueue(details: ReportFields): CollectionReport['details'] {
   if (!details.has('queue')) return undefined
   const queue = details.record('queue')
   const rate = queue.has('rateLimit') && { rateLimit: amounts(queue.record('rateLimit'), ['max', 'per']) }
-  return { queue: { isPaused: queue.flag('isPaused'), ...numbers(queue, ['concurrency', 'waitingSince']), ...rate } }
+  const outbox = queue.has('outbox') && { outbox: amounts(queue.record('outbox'), ['waiting', 'rejected', 'waitMs']) }
+  return { queue: { isPaused: queue.flag('isPaused'), ...numbers(queue, ['concurrency', 'waitingSince']), ...rate, ...outbox } }
 }
 
 /** Like `amounts`, but leaves out the fields that are missing. */

@@ -4,6 +4,7 @@ import {
   holdDatabase,
   lifetimesOf,
   packEntries,
+  prepareOutboxRewind,
   type SplitSnapshot,
   type StoredItem,
   unpackItems,
@@ -116,8 +117,26 @@ export async function restoreCollections(
     const others = (await database.fetchList({ signal: options.signal })).filter(({ kind, entries }) => isSavedKind(kind) && entries > 0)
     options.onOthers?.(others.flatMap(({ name, version }) => (restored.has(`${version} ${name}`) ? [] : [name])))
   }
+  const rewinds = await prepareRewinds(steps, options)
   await options.first?.replace(options.signal)
   await writeSteps(client, steps, shrinking, options)
+  for (const rewind of rewinds)
+    await rewind().catch((cause: Error) => {
+      const message = `an outbox has not learned of the restore: ${cause.message}. Repeat the restore with --replace`
+      throw new MosaikError('ERR_INTERRUPTED', message, { cause })
+    })
+}
+
+/** Without a rewind, an outbox would take the jobs that the backup lacks for removed ones. */
+async function prepareRewinds(steps: readonly Step[], { targets, signal }: Restore): Promise<(() => Promise<void>)[]> {
+  const rewinds: (() => Promise<void>)[] = []
+  for (const { target } of steps) {
+    if (target.kind !== 'work-queue' || target.database === undefined || target.name === undefined) continue
+    const { database } = await targets.joined(target)
+    const { version } = target.definition.options
+    rewinds.push(await abortable(prepareOutboxRewind(database, target.name, version), signal))
+  }
+  return rewinds
 }
 
 /** Returns the groups into which the collections go. `planSteps` reports those without a target. */

@@ -47,6 +47,8 @@ export class SqlCalls {
   readonly basis: MigrationBasis = new MigrationBasis()
   /** Whether a command has found the group closed. */
   hasEnded = false
+  /** Each gets the statements of a write or commit that may have been applied. */
+  readonly writeListeners: Set<(statements: readonly Statement[]) => void> = new Set()
   readonly #client: string
   readonly #told = new Set<Promise<unknown>>()
   /** The writers whose `leave` was lost. */
@@ -83,9 +85,19 @@ export class SqlCalls {
 
   send(command: SqlCommand): Promise<SqlReply> {
     return this.group.execute(command).then(
-      ({ reply }) => reply,
-      (error: Error) => throwAsSql(error, sizeNote(command)),
+      ({ reply }) => {
+        if (typeof reply !== 'string' && reply.failure === undefined) this.#announce(command)
+        return reply
+      },
+      (error: Error) => {
+        if (MosaikError.is(error, 'ERR_UNKNOWN')) this.#announce(command)
+        return throwAsSql(error, sizeNote(command))
+      },
     )
+  }
+
+  #announce([type, , statements]: SqlCommand): void {
+    if (type === 'write' || type === 'commit') for (const listener of this.writeListeners) listener(statements as readonly Statement[])
   }
 
   /** Sends a command on which no outcome depends. `onEnd` learns whether it was lost for lack of a leader. */

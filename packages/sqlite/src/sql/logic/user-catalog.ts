@@ -7,7 +7,8 @@ const MENTIONS_CATALOG = /sqlite_(?:temp_)?(?:master|schema)|table_list|foreign_
 /** `PRAGMA table_list`, in its tokens with a space between them. The groups have the schema and the table. */
 const TABLE_LIST = /^pragma(?: (main|temp) \.)? table_list(?: = (.+)| \( (.+) \))?$/s
 const ROWID = /^(?:rowid|oid|_rowid_)$/
-const IS_USERS = "name NOT GLOB '_mosaik*'"
+/** `mosaik_jobs` is the table of `openOutbox`, and the names of its indexes continue with a space. */
+const IS_USERS = "name NOT GLOB '_mosaik*' AND name != 'mosaik_jobs' AND name NOT GLOB 'mosaik_jobs *'"
 const KEYS_ARE_OFF = 'SELECT 0 AS foreign_keys'
 
 interface Edit {

@@ -8,6 +8,7 @@ import { type Job, JOB_STATES } from '../logic/job.ts'
 import { DEFAULT_RETENTION } from '../logic/settings.ts'
 import { type JobListener, WORKER_LOST } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
+import type { OutboxBacklog } from '../staging.ts'
 import { CronDriver } from './cron.ts'
 import { superviseWorkers } from './supervision.ts'
 import { VoterGuard } from './voter-guard.ts'
@@ -69,9 +70,13 @@ export function driveQueue(replica: QueueCopy): void {
   replica.signal.addEventListener('abort', () => (queue.onSchedule = queue.onSkipped = undefined))
 }
 
+/** What the outboxes on this node have last seen, by their `JobQueue`. It is not replicated. */
+export const outboxBacklogs: WeakMap<object, OutboxBacklog | undefined> = new WeakMap()
+
 export function queueDetails({ counts, queue }: WorkQueueState<unknown, unknown>): CollectionDetails {
   const { paused = false, concurrency = Infinity, rateLimit: [max, per] = [Infinity, 0] } = queue.index.controls
   const waitingSince = queue.index.byOrder.first(stateLabel('waiting'))?.readyAt
+  const outbox = outboxBacklogs.get(queue)
   return {
     jobs: counts,
     queue: {
@@ -79,6 +84,7 @@ export function queueDetails({ counts, queue }: WorkQueueState<unknown, unknown>
       ...(concurrency !== Infinity && { concurrency }),
       ...(max !== Infinity && { rateLimit: { max, per } }),
       ...(waitingSince !== undefined && { waitingSince }),
+      ...(outbox !== undefined && { outbox }),
     },
   }
 }

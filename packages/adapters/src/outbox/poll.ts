@@ -1,0 +1,71 @@
+/** The one periodic read of an outbox. It finds the rows of which this node has not heard, feeds the sweep, and informs operators. */
+import { sleep } from '@mosaik/core'
+import { logOnly, metricsScope } from '@mosaik/core/internal'
+import { hasCode, type OutboxContext } from './context.ts'
+import type { Relay } from './relay.ts'
+import { RowSweep } from './sweep.ts'
+import type { Survey } from './table.ts'
+
+const POLL_MS = 5_000
+/** A row that has waited for this time causes a warning. */
+const LATE_MS = 30_000
+
+/** Runs until the outbox or its SQL group closes. Never rejects. */
+export async function poll(context: OutboxContext, relay: Relay): Promise<void> {
+  const { name, db, cursors, staging, table, signal, warn } = context
+  const { clock } = db.endpoint
+  const metrics = metricsScope(db.endpoint.metrics)
+  const waiting = metrics.gauge('mosaik.outbox.waiting', { queue: name })
+  const rejected = metrics.gauge('mosaik.outbox.rejected', { queue: name })
+  const waitSeconds = metrics.gauge('mosaik.outbox.wait_seconds', { queue: name })
+  const sweep = new RowSweep(context)
+  let isSweeping = false
+  const onSweepFailure = (error: unknown): void => {
+    sweep.forget()
+    if (!signal.aborted) warn('cannot compare its rows with the queue, and tries again every 5 s: %s', logOnly(error))
+  }
+  // A client's copy of the cursor has not arrived before this, so every row would seem to wait.
+  await Promise.race([cursors.when.online({ signal }), sleep(clock, POLL_MS, { signal })]).catch(() => {})
+  while (!signal.aborted) {
+    try {
+      const cursor = cursors.get(name)
+      const canSweep = cursor !== undefined && cursors.isOnline && !isSweeping
+      const survey = await table.survey(cursor, sweep.after)
+      if (signal.aborted) break
+      waiting.set(survey.waiting)
+      rejected.set(survey.rejected)
+      waitSeconds.set(survey.waitMs / 1_000)
+      staging.report({ waiting: survey.waiting, rejected: survey.rejected, waitMs: survey.waitMs })
+      warnOfBacklog(context, survey, relay.failure)
+      if (survey.isBehind) relay.wake()
+      if (canSweep) {
+        isSweeping = true
+        void sweep
+          .run(cursor, survey.pages)
+          .catch(onSweepFailure)
+          .finally(() => (isSweeping = false))
+      }
+    } catch (error) {
+      if (signal.aborted || hasCode(error, 'ERR_CLOSED')) break
+      warn('cannot read the table mosaik_jobs, and tries again every 5 s: %s', logOnly(error))
+      // A migration has dropped the table, or a restore has brought a database without it. The next read reports a failure.
+      if (/no such table/.test((error as Error).message)) await table.create().catch(() => {})
+    }
+    await sleep(clock, POLL_MS, { signal }).catch(() => {})
+  }
+  metrics.close()
+  staging.report(undefined)
+}
+
+function warnOfBacklog({ cursors, warn }: OutboxContext, { waiting, rejected, waitMs, error }: Survey, failure: Error | undefined): void {
+  if (waitMs > LATE_MS) {
+    const cause = cursors.isOnline ? (failure ?? 'rows arrive faster than it takes them') : 'its database is offline'
+    warn('has %d jobs that the queue has not taken, the first for %d s: %s', waiting, Math.round(waitMs / 1_000), logOnly(cause))
+  }
+  if (rejected > 0)
+    warn(
+      "has %d jobs that do not fit the queue; correct or delete the rows of mosaik_jobs whose state is 'rejected': %s",
+      rejected,
+      logOnly(error),
+    )
+}

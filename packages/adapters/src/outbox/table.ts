@@ -1,0 +1,230 @@
+/** One queue's rows in the table `mosaik_jobs`. The table is a stored format, which docs/protocol/outbox.md describes. */
+import type { OutboxBacklog, OutboxCursor, StagedJob } from '@mosaik/collections/internal'
+import type { JobStatement, OutboxSql } from './types.ts'
+
+/** Maximum size of a row's `data` or `result`. */
+export const MAX_BYTES = 1_048_576
+/** Maximum number of rows in one read or change. */
+export const PAGE_ROWS = 256
+export const IS_UNFINISHED = "state NOT IN ('done', 'dropped')"
+
+/** The backlog's counts stop here, so that a long outage does not slow down the replicas. */
+const MAX_COUNT = 100_000
+const MAX_ERROR = 1_024
+const KEEP_DROPPED_MS = 86_400_000
+/** A restore empties a queue before it rewinds the cursor, so rows that were dropped this recently may never have been removed. */
+const RESTORE_MS = 600_000
+/** Younger open rows are not compared with their jobs, because nearly all of them are about to finish. */
+const YOUNG_MS = 5_000
+const NOW = "CAST(unixepoch('subsec') * 1000 AS INTEGER)"
+
+const SCHEMA = `CREATE TABLE IF NOT EXISTS mosaik_jobs (
+  seq INTEGER PRIMARY KEY,
+  token TEXT NOT NULL DEFAULT (lower(hex(randomblob(8)))),
+  queue TEXT NOT NULL,
+  data ANY
+    CONSTRAINT "a job's data must be JSON" CHECK (typeof(data) = 'blob' OR data IS NULL OR json_valid(data))
+    CONSTRAINT "a job's data must have at most 1 MiB" CHECK (length(CAST(data AS BLOB)) <= ${MAX_BYTES}),
+  key TEXT CHECK (length(key) <= 1024),
+  priority REAL,
+  attempts INTEGER CHECK (attempts >= 1),
+  at INTEGER,
+  state TEXT NOT NULL DEFAULT 'open'
+    CONSTRAINT "the job has been completed or removed"
+    CHECK (state = 'open' OR state = 'done' OR state = 'rejected' OR state = 'restored' OR state = 'dropped'),
+  since INTEGER NOT NULL DEFAULT (${NOW}),
+  result BLOB,
+  error TEXT,
+  adopted TEXT
+) STRICT;
+CREATE INDEX IF NOT EXISTS "mosaik_jobs by queue" ON mosaik_jobs (queue);
+CREATE INDEX IF NOT EXISTS "mosaik_jobs by state" ON mosaik_jobs (queue, state);
+CREATE UNIQUE INDEX IF NOT EXISTS "mosaik_jobs adopted" ON mosaik_jobs (queue, adopted) WHERE adopted IS NOT NULL`
+
+export const ROW_STATES = ['done', 'restored', 'rejected', 'open', 'dropped'] as const
+export type RowState = (typeof ROW_STATES)[number]
+
+export interface Row extends OutboxCursor {
+  readonly state: RowState
+  /** The identity of a job that came from `add` or `schedule`. Such a row is never handed over. */
+  readonly adopted: string | null
+  /** The job, if the read has asked for it. */
+  readonly job: StagedJob | undefined
+  /** The stored result, if the read has asked for it. */
+  readonly result: Uint8Array | undefined
+}
+
+export interface Page {
+  readonly rows: readonly Row[]
+  readonly isLast: boolean
+}
+
+export interface Survey extends OutboxBacklog {
+  /** The error of the first rejected row. */
+  readonly error: string | null
+  /** Whether there are rows after the cursor, or its row is missing. */
+  readonly isBehind: boolean
+  readonly pages: Readonly<Record<RowState, Page>>
+}
+
+/** A new state for rows that are still as they were read. */
+export interface RowChange {
+  readonly rows: readonly Row[]
+  readonly from: RowState
+  readonly to: 'open' | 'done' | 'dropped' | 'deleted'
+}
+
+type Query = Parameters<OutboxSql['batch']>[0][number]
+type Cells = Readonly<Record<string, unknown>>
+
+// The client's `intMode` applies to integers, and may refuse those that a program has put into a row.
+const ROW = 'CAST(seq AS REAL) AS seq, token, state, adopted'
+const JOB = `${ROW}, iif(typeof(data) = 'blob', data, CAST(data AS TEXT)) AS data, key, priority, CAST(attempts AS REAL) AS attempts,
+  CAST(at AS REAL) AS at`
+const HAS_CURSOR = 'EXISTS (SELECT 1 FROM mosaik_jobs WHERE seq = ?2 AND token = ?3)'
+const WAITING = `FROM mosaik_jobs WHERE queue = ?1 AND seq > ?2 AND adopted IS NULL AND ${IS_UNFINISHED} ORDER BY seq`
+const REJECTED = "FROM mosaik_jobs WHERE queue = ?1 AND state = 'rejected'"
+const BACKLOG = `SELECT (SELECT count(*) FROM (SELECT 1 ${WAITING} LIMIT ${MAX_COUNT})) AS waiting,
+  (SELECT count(*) FROM (SELECT 1 ${REJECTED} LIMIT ${MAX_COUNT})) AS rejected,
+  (SELECT max(0.0, ${NOW} - CAST(since AS REAL)) ${WAITING}) AS waitMs,
+  (SELECT error ${REJECTED}) AS error,
+  coalesce((SELECT token FROM mosaik_jobs WHERE queue = ?1 ORDER BY seq DESC), '') != ?3 AS isBehind`
+/** What else a row must meet before the sweep looks at it. */
+const IS_DUE: Readonly<Record<RowState, string>> = {
+  done: 'true',
+  restored: 'true',
+  rejected: 'true',
+  open: `since < ${NOW} - ${YOUNG_MS}`,
+  dropped: `seq < ?2 AND since < ${NOW} - ${KEEP_DROPPED_MS}`,
+}
+const NO_CURSOR: OutboxCursor = { seq: 0, token: '' }
+
+/** Selects the jobs of a page, but only as many as fit into 2 MiB. */
+const jobsWhere = (where: string, limit: string | number): string => `SELECT ${JOB} FROM mosaik_jobs WHERE seq IN (
+  SELECT seq FROM (SELECT seq, total(bytes) OVER (ORDER BY seq) AS bytes FROM (
+    SELECT seq, octet_length(data) AS bytes FROM mosaik_jobs WHERE ${where} ORDER BY seq LIMIT ${limit}
+  )) WHERE bytes <= ${2 * MAX_BYTES}) ORDER BY seq`
+const FROM_CURSOR = jobsWhere('queue = ?1 AND seq >= ?2', '?3')
+
+/** Returns the id of a row's job in the queue. */
+export const jobIdOf = ({ seq, token, adopted }: Row): string => adopted?.replace(/^\d*:\d+:/, '') ?? `sql:${seq}:${token}`
+
+/** The reverse of `jobIdOf`. Returns undefined for a job that came from `add` or `schedule`. */
+export function rowKeyOf(id: string): OutboxCursor | undefined {
+  const [, seq, token] = /^sql:(\d+):(.+)$/s.exec(id) ?? []
+  return token === undefined ? undefined : { seq: Number(seq), token }
+}
+
+export class JobTable {
+  readonly #sql: OutboxSql
+  readonly #queue: string
+
+  constructor(sql: OutboxSql, queue: string) {
+    this.#sql = sql
+    this.#queue = queue
+  }
+
+  create(): Promise<void> {
+    return this.#sql.executeMultiple(SCHEMA)
+  }
+
+  async run({ sql, args }: JobStatement): Promise<void> {
+    await this.#sql.batch([[sql, args]])
+  }
+
+  /** Returns up to `limit` rows after the cursor with their jobs, or undefined if the cursor's row is missing. */
+  async after(cursor: OutboxCursor | undefined, limit: number): Promise<Page | undefined> {
+    const count = cursor === undefined ? limit : limit + 1
+    const page = pageOf(await this.#rows([FROM_CURSOR, [this.#queue, cursor?.seq ?? 0, count]]), count)
+    if (cursor === undefined) return page
+    return page.rows[0]?.token === cursor.token ? { ...page, rows: page.rows.slice(1) } : undefined
+  }
+
+  /** Reads the backlog and a page of each state, in one call. `after` has the `seq` after which each page begins. */
+  async survey(cursor: OutboxCursor = NO_CURSOR, after: Readonly<Record<RowState, number>>): Promise<Survey> {
+    const pages = ROW_STATES.map((state) => this.#pageQuery(cursor, state, after[state]))
+    const [backlog, ...results] = await this.#sql.batch([[BACKLOG, [this.#queue, cursor.seq, cursor.token]], ...pages])
+    const { waiting, rejected, waitMs, error, isBehind } = (backlog?.rows[0] ?? {}) as Cells
+    return {
+      waiting: Number(waiting),
+      rejected: Number(rejected),
+      waitMs: Number(waitMs),
+      error: error as string | null,
+      isBehind: Number(isBehind) === 1,
+      pages: Object.fromEntries(results.map(({ rows }, i) => [ROW_STATES[i], pageOf(rows.map(rowOf), PAGE_ROWS)])) as Survey['pages'],
+    }
+  }
+
+  async page(cursor: OutboxCursor, state: RowState, after: number): Promise<Page> {
+    return pageOf(await this.#rows(this.#pageQuery(cursor, state, after)), PAGE_ROWS)
+  }
+
+  /** Selects only rows that the queue has been given, and none if the cursor's row is missing. */
+  #pageQuery({ seq, token }: OutboxCursor, state: RowState, after: number): Query {
+    const where = `queue = ?1 AND state = '${state}' AND seq > ?4 AND seq <= ?2 AND ${IS_DUE[state]} AND ${HAS_CURSOR}`
+    const needsJobs = state === 'restored' || state === 'rejected'
+    const sql = needsJobs ? jobsWhere(where, PAGE_ROWS) : `SELECT ${ROW} FROM mosaik_jobs WHERE ${where} ORDER BY seq LIMIT ${PAGE_ROWS}`
+    return [sql, [this.#queue, seq, token, after]]
+  }
+
+  /** Returns those of the rows that exist, without their jobs and results. */
+  find(seqs: readonly number[]): Promise<Row[]> {
+    return this.#rows([`SELECT ${ROW} FROM mosaik_jobs WHERE seq IN (SELECT value FROM json_each(?))`, [JSON.stringify(seqs)]])
+  }
+
+  /** Returns the row with its result, if it is done. */
+  async findDone({ seq, token }: OutboxCursor): Promise<Row | undefined> {
+    return (await this.#rows([`SELECT ${ROW}, result FROM mosaik_jobs WHERE seq = ? AND token = ? AND state = 'done'`, [seq, token]]))[0]
+  }
+
+  /** Returns the row of a job that came from `add` or `schedule`, and creates it if it is missing. */
+  async adopt(identity: string): Promise<Row> {
+    const sql = `INSERT INTO mosaik_jobs (queue, adopted) VALUES (?, ?) ON CONFLICT DO UPDATE SET token = token RETURNING ${ROW}`
+    return (await this.#rows([sql, [this.#queue, identity]]))[0] as Row
+  }
+
+  async reject(errors: ReadonlyMap<Row, string>): Promise<void> {
+    const sql = `UPDATE mosaik_jobs SET state = 'rejected', error = ? WHERE seq = ? AND token = ? AND ${IS_UNFINISHED}`
+    await this.#sql.batch(Array.from(errors, ([{ seq, token }, error]): Query => [sql, [error.slice(0, MAX_ERROR), seq, token]]))
+  }
+
+  /** Returns the number of rows that have changed. `rows` must not be empty, and must be in order. */
+  async change({ rows, from, to }: RowChange): Promise<number> {
+    const action = to === 'deleted' ? 'DELETE FROM mosaik_jobs' : `UPDATE mosaik_jobs SET state = '${to}', since = ${NOW}, error = NULL`
+    const where = "queue = ? AND state = ? AND seq BETWEEN ? AND ? AND seq || ':' || token IN (SELECT value FROM json_each(?))"
+    const keys = JSON.stringify(rows.map(({ seq, token }) => `${seq}:${token}`))
+    const [result] = await this.#sql.batch([
+      [`${action} WHERE ${where}`, [this.#queue, from, rows[0]?.seq ?? 0, rows.at(-1)?.seq ?? 0, keys]],
+    ])
+    return result?.rowsAffected ?? 0
+  }
+
+  /** Marks the rows whose jobs a restore may have lost, or may show as completed. */
+  async markRestored(): Promise<void> {
+    const sql = `UPDATE mosaik_jobs SET state = 'restored' WHERE seq IN (
+      SELECT seq FROM mosaik_jobs WHERE queue = ? AND seq > ? AND (state = 'open' OR state = 'dropped' AND since > ${NOW} - ${RESTORE_MS})
+      ORDER BY seq LIMIT ${PAGE_ROWS}) RETURNING ${ROW}`
+    let rows: readonly Row[] = []
+    do rows = await this.#rows([sql, [this.#queue, Math.max(0, ...rows.map(({ seq }) => seq))]])
+    while (rows.length === PAGE_ROWS)
+  }
+
+  async #rows(query: Query): Promise<Row[]> {
+    const [result] = await this.#sql.batch([query])
+    return result?.rows.map(rowOf) ?? []
+  }
+}
+
+function rowOf(cells: object): Row {
+  const { seq, token, state, adopted, data, key, priority, attempts, at, result } = cells as Cells
+  const bytesOr = <Other>(cell: unknown, other: Other): Uint8Array | Other =>
+    typeof cell === 'object' && cell !== null ? new Uint8Array(cell as ArrayBuffer) : other
+  const job = data === undefined ? undefined : { data: bytesOr(data, data ?? 'null'), key, priority, attempts, at }
+  return { seq, token, state, adopted, job, result: bytesOr(result, undefined) } as Row
+}
+
+/** A page that was cut for its size has more than `MAX_BYTES`. A character of JSON takes up to three of them. */
+function pageOf(rows: readonly Row[], limit: number): Page {
+  const length = rows.reduce((sum, { job }) => sum + (job?.data.length ?? 0), 0)
+  return { rows, isLast: rows.length < limit && 3 * length <= MAX_BYTES }
+}

@@ -1,0 +1,352 @@
+// @module-tag slow
+import { channel, tracingChannel } from 'node:diagnostics_channel'
+import { LibsqlDialect } from '@libsql/kysely-libsql'
+import { defineMap, defineWorkQueue } from '@mosaik/node'
+import { openSql } from '@mosaik/sqlite'
+import { drizzle } from 'drizzle-orm/libsql'
+import { integer, sqliteTable } from 'drizzle-orm/sqlite-core'
+import { Kysely } from 'kysely'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { z } from 'zod'
+import { key } from '../../../sqlite/test/sql/pods.ts'
+import { openOutbox } from '../../src/outbox.ts'
+import { column, dbOf, effectsIn, inShop, Mails, outboxOf, record, statesIn } from './shop.ts'
+
+const orders = sqliteTable('orders', { n: integer() })
+const effects = sqliteTable('effects', { n: integer() })
+const Small = defineWorkQueue('mails', { data: z.object({ n: z.number().max(10) }) })
+const insert = (data) => ["INSERT INTO mosaik_jobs (queue, data) VALUES ('mails', ?)", [data]]
+const gauge = ({ network }, name) =>
+  Number(new RegExp(`^mosaik_outbox_${name}\\{.*queue="mails".* (\\S+)$`, 'm').exec(network.metrics.text())?.[1])
+
+describe('adding', () => {
+  it('adds a job exactly if its transaction commits, through openSql, Drizzle and Kysely', () =>
+    inShop(async ({ pod, sql, wait }) => {
+      const mails = await outboxOf(pod)
+      const orm = drizzle({ client: sql })
+      const kysely = new Kysely({ dialect: new LibsqlDialect({ client: sql }) })
+      const completions = [
+        (job) =>
+          orm.transaction((tx) =>
+            tx
+              .insert(effects)
+              .values(job.data)
+              .then(() => tx.run(mails.toComplete(job))),
+          ),
+        (job) => orm.batch([orm.insert(effects).values(job.data), orm.run(mails.toComplete(job))]),
+        (job) =>
+          kysely.transaction().execute(async (tx) => {
+            await tx.insertInto('effects').values(job.data).execute()
+            await tx.executeQuery(mails.toComplete(job))
+          }),
+      ]
+      const errors = []
+      mails.work(async (job) => {
+        await completions[job.data.n % 3](job)
+        await completions[job.data.n % 3](job).catch((error) => {
+          errors.push((error.cause ?? error).message)
+          throw error
+        })
+      })
+      await wait(100)
+      await sql.batch(['INSERT INTO orders VALUES (1)', mails.toAdd({ n: 1 })])
+      await expect(sql.batch([mails.toAdd({ n: -1 }), 'INSERT INTO orders VALUES (1)'])).rejects.toThrow('UNIQUE')
+      await orm.transaction(async (tx) => {
+        await tx.run(mails.toAdd({ n: 2 }))
+        await expect(tx.transaction((inner) => inner.run(mails.toAdd({ n: -2 })).then(() => inner.rollback()))).rejects.toThrow('Rollback')
+      })
+      await orm.batch([orm.insert(orders).values({ n: 3 }), orm.run(mails.toAdd({ n: 3 }))])
+      const undone = kysely
+        .transaction()
+        .execute((tx) => tx.executeQuery(mails.toAdd({ n: -4 })).then(() => Promise.reject(new Error('undo'))))
+      await expect(undone).rejects.toThrow('undo')
+      await sql.execute(mails.toAdd({ n: 4 }))
+      await wait(500)
+      await kysely.transaction().execute((tx) => tx.executeQuery(mails.toAdd({ n: 5 })))
+      await wait(500)
+      expect(await effectsIn(sql)).toEqual([1, 2, 3, 4, 5])
+      expect(errors).toEqual(Array(5).fill(expect.stringContaining('the job has been completed or removed')))
+      expect(await dbOf(pod).writer(Mails, { copy: false }).fetchCounts()).toMatchObject({ completed: 5, delayed: 0 })
+    }))
+
+  it('names the mistakes of a caller', () =>
+    inShop(async ({ pod, sql }) => {
+      const mails = await outboxOf(pod, Small)
+      await expect(Promise.resolve(mails.toAdd({ n: 1 }))).rejects.toThrow('only a statement')
+      expect(() => mails.toAdd({ n: 11 })).toThrow(expect.objectContaining({ code: 'ERR_INVALID_DATUM' }))
+      expect(() => mails.toAdd({ n: 1 }, { attempts: 0 })).toThrow('attempts')
+      expect(() => mails.toAdd({ n: 1 }, { id: 'a' })).toThrow('UNIQUE')
+      expect(() => mails.toComplete({ id: 'a' })).toThrow("outbox's work()")
+      await expect(openOutbox(drizzle({ client: sql }), dbOf(pod), Mails)).rejects.toThrow('not the result of openSql')
+      await expect(openOutbox(sql, pod.network.collections, Mails)).rejects.toThrow('not a database')
+      await expect(openOutbox(sql, dbOf(pod), defineMap('prices'))).rejects.toThrow('not a WorkQueue')
+      await expect(sql.execute(insert('{ n: 1'))).rejects.toThrow('must be JSON')
+    }))
+
+  it('takes the largest and the deepest jobs', () =>
+    inShop(async ({ pod, sql, wait }) => {
+      const mails = await outboxOf(pod)
+      const nested = (depth) => (depth === 0 ? 0 : [nested(depth - 1)])
+      expect(() => mails.toAdd(new Uint8Array(2 ** 20))).toThrow('the limit is 1048576')
+      expect(() => mails.toAdd(nested(22))).toThrow(expect.objectContaining({ code: 'ERR_INVALID_DATUM' }))
+      await sql.batch([mails.toAdd(nested(20)), ...[1, 2, 3, 4, 5].map(() => mails.toAdd(new Uint8Array(1_000_000)))])
+      await wait(2_000)
+      expect(await dbOf(pod).writer(Mails, { copy: false }).fetchCounts()).toMatchObject({ waiting: 6 })
+    }))
+
+  it('applies the codecs and the options, and carries the trace to another node', () =>
+    inShop(async ({ pod, other, sql, wait, kill, world }) => {
+      const codec = { encode: ({ href }) => Buffer.from(href), decode: (bytes) => new URL(Buffer.from(bytes).toString()) }
+      const Links = defineWorkQueue('links', { data: codec, result: codec })
+      const onAdd = ({ metadata }) => (metadata.traceparent = 'of the caller')
+      const traces = []
+      const onRun = { start: ({ metadata }) => traces.push(metadata) }
+      channel('mosaik.jobs.add').subscribe(onAdd)
+      tracingChannel('mosaik.jobs.run').subscribe(onRun)
+      onTestFinished(() => tracingChannel('mosaik.jobs.run').unsubscribe(onRun))
+      const adding = await outboxOf(pod, Links)
+      const statement = adding.toAdd(new URL('https://example.com/a'), { delay: '20s', attempts: 2, backoff: { initial: '9s', jitter: 0 } })
+      channel('mosaik.jobs.add').unsubscribe(onAdd)
+      const begun = world.now
+      await sql.execute(statement)
+      kill(pod)
+      const links = await outboxOf(other, Links)
+      const starts = []
+      links.work(async (job) => {
+        starts.push(Math.round((world.now - begun) / 1_000))
+        if (job.attempt === 1) throw new Error('not yet')
+        await other.sql.execute(links.toComplete(job, new URL('b', job.data)))
+        throw new Error('after the commit')
+      })
+      await wait(32_000)
+      expect(starts).toEqual([20, 29])
+      expect(traces).toEqual(Array(2).fill({ traceparent: 'of the caller' }))
+      const queue = dbOf(other).writer(Links)
+      await queue.when.online()
+      expect(Array.from(queue.jobs(), ({ result }) => result.href)).toEqual(['https://example.com/b'])
+    }))
+
+  it("takes a trigger's job within 5 s, and at once if the SQL leader has the outbox open", () =>
+    inShop(async ({ pod, replica, sql, wait }) => {
+      const { started } = record(sql, await outboxOf(pod))
+      await sql.execute(
+        "CREATE TRIGGER mail AFTER INSERT ON orders BEGIN INSERT INTO mosaik_jobs (queue, data) VALUES ('mails', json_object('n', new.n)); END",
+      )
+      await sql.execute('INSERT INTO orders VALUES (1)')
+      await wait(5_100)
+      expect(started).toEqual([1])
+      await outboxOf(replica)
+      await wait(1_000)
+      await sql.execute('INSERT INTO orders VALUES (2)')
+      await wait(50)
+      expect(started).toEqual([1, 2])
+    }))
+
+  it('starts the job of a dead adder within 5.2 s', () =>
+    inShop(async ({ pod, other, wait, kill }) => {
+      const mails = await outboxOf(pod)
+      await wait(1_000)
+      const { started } = record(other.sql, await outboxOf(other))
+      await wait(30)
+      await pod.sql.execute(mails.toAdd({ n: 1 }))
+      kill(pod)
+      await wait(4_000)
+      expect(started).toEqual([])
+      await wait(1_200)
+      expect(started).toEqual([1])
+    }))
+
+  it('hands the last job over before it closes', () =>
+    inShop(async ({ pod, other, sql }) => {
+      const mails = await outboxOf(pod)
+      await sql.execute(mails.toAdd({ n: 1 }))
+      await pod.network.close()
+      expect(await dbOf(other).writer(Mails, { copy: false }).fetchCounts()).toMatchObject({ waiting: 1 })
+    }))
+
+  it('keeps the order through a full queue, and shows the backlog', () =>
+    inShop(async ({ pod, sql, wait, logged }) => {
+      const mails = await outboxOf(pod, defineWorkQueue('mails', {}, { capacity: 10 }))
+      const all = Array.from({ length: 300 }, (_, n) => n)
+      await sql.batch(all.map((n) => mails.toAdd({ n }, { key: 'one' })))
+      await wait(40_000)
+      expect(logged).toContainEqual(expect.stringMatching(/290 jobs that the queue has not taken.*capacity of 10/))
+      expect(gauge(pod, 'waiting')).toBe(290)
+      expect(gauge(pod, 'wait_seconds')).toBeGreaterThan(30)
+      const { started } = record(sql, mails)
+      await wait(30_000)
+      expect(started).toEqual(all)
+      expect(await statesIn(sql)).toEqual(['done'])
+      expect(gauge(pod, 'waiting')).toBe(0)
+    }))
+
+  it('passes rows that do not fit, and runs them once they do', () =>
+    inShop(async ({ pod, other, sql, wait, logged }) => {
+      const mails = await outboxOf(pod, Small)
+      record(sql, mails)
+      const late = ["INSERT INTO mosaik_jobs (queue, data, at) VALUES ('mails', '{\"n\":4}', 9223372036854775807)", []]
+      await sql.batch([insert('{"n":20}'), insert('{"n":30}'), insert(new Uint8Array([255])), insert(null), late, mails.toAdd({ n: 3 })])
+      await wait(6_000)
+      expect(await effectsIn(sql)).toEqual([3])
+      expect(gauge(pod, 'rejected')).toBe(5)
+      expect(logged).toContainEqual(expect.stringContaining('5 jobs that do not fit'))
+      await sql.batch(['UPDATE mosaik_jobs SET data = \'{"n":5}\' WHERE seq = 2', 'DELETE FROM mosaik_jobs WHERE seq IN (3, 4, 5)'])
+      await wait(6_000)
+      expect(await effectsIn(sql)).toEqual([3, 5])
+      await pod.network.close()
+      record(other.sql, await outboxOf(other))
+      await wait(12_000)
+      expect(await effectsIn(other.sql)).toEqual([3, 5, 20])
+      expect(await statesIn(other.sql)).toEqual(['done'])
+    }))
+
+  it('keeps two versions of a queue apart, with any intMode', () =>
+    inShop(async ({ add, wait }) => {
+      const pod = await add('z')
+      await pod.sql[Symbol.asyncDispose]()
+      pod.sql = openSql(pod.network, { key, intMode: 'string' })
+      const first = await outboxOf(pod)
+      const second = await outboxOf(pod, defineWorkQueue('mails', {}, { version: 2 }))
+      const workers = [record(pod.sql, first), record(pod.sql, second)]
+      await pod.sql.batch([first.toAdd({ n: 1 }, { attempts: 2 }), second.toAdd({ n: 2 })])
+      await wait(1_000)
+      expect(workers.map(({ started }) => started)).toEqual([[1], [2]])
+    }))
+})
+
+describe('completing', () => {
+  for (const source of ['toAdd', 'add'])
+    it(`keeps a stale attempt from writing after the row of ${source} has gone`, () =>
+      inShop(async ({ pod, sql, wait }) => {
+        const mails = await outboxOf(pod)
+        const outcomes = []
+        const handle = async (job) => {
+          if (job.attempt === 1 && job.data.n === 1) await wait(60_000)
+          const writing = sql.batch([['INSERT INTO effects VALUES (?)', [job.data.n]], mails.toComplete(job)])
+          outcomes.push(await writing.then(() => job.data.n).catch(({ code }) => code))
+        }
+        mails.work(handle, { timeout: '1s' })
+        await (source === 'add' ? dbOf(pod).writer(Mails).add({ n: 1 }) : sql.execute(mails.toAdd({ n: 1 })))
+        await wait(10_000)
+        await sql.execute(mails.toAdd({ n: 2 }))
+        await wait(20_000)
+        expect(await statesIn(sql)).toEqual(['done'])
+        await wait(40_000)
+        expect(outcomes).toEqual([1, 2, 'SQLITE_CONSTRAINT'])
+        expect(await effectsIn(sql)).toEqual([1, 2])
+      }))
+
+  it('does not take the return of an aborted handler for a completion', () =>
+    inShop(async ({ pod, sql, wait }) => {
+      const mails = await outboxOf(pod)
+      const handle = (job) =>
+        job.attempt === 1 ? wait(1_100) : sql.batch(['INSERT INTO effects VALUES (1)', mails.toComplete(job)]).then(() => {})
+      mails.work(handle, { timeout: '1s' })
+      await sql.execute(mails.toAdd({ n: 1 }))
+      await wait(5_000)
+      expect(await effectsIn(sql)).toEqual([1])
+    }))
+
+  it('completes a job whose last attempt dies after its commit, with its result', () =>
+    inShop(async ({ pod, other, sql, wait, kill }) => {
+      const mails = await outboxOf(pod)
+      mails.work(async (job) => {
+        await sql.batch(['INSERT INTO effects VALUES (1)', mails.toComplete(job, 'sent')])
+        kill(pod)
+        await new Promise(() => {})
+      })
+      await sql.execute(mails.toAdd({ n: 1 }, { attempts: 1 }))
+      await wait(1_000)
+      const { started } = record(other.sql, await outboxOf(other))
+      const queue = dbOf(other).writer(Mails)
+      await wait(30_000)
+      expect(started).toEqual([])
+      expect([...queue.jobs()]).toMatchObject([{ state: 'completed', result: 'sent' }])
+    }))
+
+  it('gives the jobs of a schedule, and two jobs with one id, one effect each', () =>
+    inShop(async ({ pod, sql, wait }) => {
+      const Forgetful = defineWorkQueue('mails', {}, { retention: { entries: 0 } })
+      record(sql, await outboxOf(pod, Forgetful))
+      const queue = dbOf(pod).writer(Forgetful)
+      for (const n of [1, 2]) await queue.add({ n }, { id: 'same' }).then(() => wait(100))
+      await queue.schedule('tick', { every: '10s' }, { n: 3 })
+      await wait(35_000)
+      await queue.unschedule('tick')
+      await wait(15_000)
+      expect(await effectsIn(sql)).toEqual([1, 2, 3, 3, 3])
+      expect(await statesIn(sql)).toEqual(['done'])
+    }))
+})
+
+describe('the table', () => {
+  it('forgets the jobs of a handler without SQL', () =>
+    inShop(async ({ pod, sql, wait, logged }) => {
+      const mails = await outboxOf(pod, defineWorkQueue('mails', {}, { retention: { entries: 0 } }))
+      mails.work(() => {}, { concurrency: 16 })
+      await sql.batch(Array.from({ length: 600 }, (_, n) => mails.toAdd({ n })))
+      await wait(15_000)
+      expect(await statesIn(sql)).toEqual(['done'])
+      expect(logged.filter((line) => line.includes('outbox'))).toEqual([])
+    }))
+
+  it('forgets the jobs that a plain worker has run, once', () =>
+    inShop(async ({ pod, sql, wait }) => {
+      const mails = await outboxOf(pod)
+      const started = []
+      dbOf(pod)
+        .writer(Mails)
+        .work(({ data }) => void started.push(data.n))
+      await sql.batch([1, 2, 3].map((n) => mails.toAdd({ n })))
+      await wait(20_000)
+      expect(started).toEqual([1, 2, 3])
+      expect(await statesIn(sql)).toEqual(['done'])
+    }))
+
+  it('leaves a removed job removed, and forgets its row after a day', () =>
+    inShop(async ({ pod, sql, wait, logged }) => {
+      const mails = await outboxOf(pod)
+      await sql.batch([1, 2].map((n) => mails.toAdd({ n })))
+      await wait(20_000)
+      await dbOf(pod).writer(Mails).removeAll({ state: 'waiting' })
+      const { started } = record(sql, mails)
+      await wait(11_000)
+      expect(await statesIn(sql)).toEqual(['dropped', 'dropped'])
+      expect(logged).toContainEqual(expect.stringContaining('2 jobs that have left the queue unfinished'))
+      await sql.execute('UPDATE mosaik_jobs SET since = since - 86400000')
+      await wait(6_000)
+      expect(await statesIn(sql)).toEqual(['dropped'])
+      expect(started).toEqual([])
+    }))
+
+  it('is hidden from migrators, and comes back if it is dropped', () =>
+    inShop(async ({ pod, sql, wait }) => {
+      const mails = await outboxOf(pod)
+      record(sql, mails)
+      await sql.execute(mails.toAdd({ n: 1 }))
+      await sql.execute('CREATE TABLE mosaik_jobs_archive (n)')
+      expect(await column(sql, 'SELECT name FROM sqlite_master')).toEqual(['orders', 'effects', 'mosaik_jobs_archive'])
+      await wait(100)
+      await sql.execute('DROP TABLE mosaik_jobs')
+      await wait(6_000)
+      await sql.execute(mails.toAdd({ n: 2 }))
+      await wait(1_000)
+      expect(await effectsIn(sql)).toEqual([1, 2])
+    }))
+
+  it('is read 12 times in an idle minute, and not written', () =>
+    inShop(async ({ pod, replica, wait }) => {
+      const mails = await outboxOf(pod)
+      await outboxOf(replica)
+      record(pod.sql, mails)
+      await pod.sql.batch([mails.toAdd({ n: 1 }), mails.toAdd({ n: 2 }, { delay: '1h' })])
+      await wait(21_000)
+      const calls = [pod, replica].map(({ sql }) => ({ reads: vi.spyOn(sql.group, 'query'), writes: vi.spyOn(sql.group, 'execute') }))
+      await wait(60_000)
+      for (const { reads, writes } of calls) {
+        expect(reads.mock.calls.length).toBeGreaterThan(10)
+        expect(reads.mock.calls.length).toBeLessThanOrEqual(12)
+        expect(writes).not.toHaveBeenCalled()
+      }
+    }))
+})
