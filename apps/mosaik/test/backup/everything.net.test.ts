@@ -145,6 +145,15 @@ it('lets the key select among groups of one name', async () => {
   await expect(mosaik(['backup', path('shop.db'), '--only', 'sql', ...KEY, '--group-secret', 'mistyped'])).rejects.toThrow('incomplete')
 })
 
+it('leaves out a namesake that only a client has open, unless a key is left that may be its own', async () => {
+  const { network, node, mosaik, path } = await startShop()
+  await network.groups.join({ key: groupKey('ledger key'), machine: ledger() }).execute(1)
+  openSql(await node('web', { client: true, dataDir: undefined, replicas: undefined }), { key: groupKey('mistyped') })
+  const command = ['backup', path('shop.gz'), ...KEY, '--group-secret', 'ledger key']
+  expect(await mosaik(command)).toHaveLength(3)
+  await expect(mosaik([...command, '--group-secret', 'mistyped'])).rejects.toMatchObject({ code: 'ERR_INCOMPLETE' })
+})
+
 it('changes nothing if the file has a group with its own machine, and names steps that work', async () => {
   const { network, node, prices, orders, damage, mosaik, path } = await startShop()
   const notes = () =>

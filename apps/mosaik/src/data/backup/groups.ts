@@ -62,16 +62,24 @@ export function lackingKeys(all: readonly OwnGroup[], { exclude, onLeftOut }: Gr
   return wanted.filter((each) => !unknown.includes(each))
 }
 
-/** Leaves out each group that no key fits, if a key fits another group of its name. */
-export async function selectedByKey(client: NetworkClient, groups: readonly OwnGroup[], options: GroupOptions): Promise<OwnGroup[]> {
+/** Returns the selected groups, without each that no key fits if a key fits another group of its name. */
+export async function selectedByKey(
+  client: NetworkClient,
+  all: readonly OwnGroup[],
+  isSelected: (group: OwnGroup) => boolean,
+  options: GroupOptions,
+): Promise<OwnGroup[]> {
   const { groupSecrets = [], onLeftOut } = options
+  const groups = all.filter(isSelected)
   const hasNamesake = (group: OwnGroup, among: readonly OwnGroup[]): boolean =>
     group.name !== undefined && among.some((each) => each !== group && each.name === group.name)
   const keys = new Map<OwnGroup, KeyTrial>()
   for (const group of groups) if (hasNamesake(group, groups)) keys.set(group, await tryKeys(client, group, options))
   const fitting = groups.filter((each) => typeof keys.get(each) === 'object')
-  const used = new Set(keys.values().flatMap((trial) => (typeof trial === 'object' ? [trial.secret] : [])))
   // A key that fits none of the others may be that of a group without a member that could say so.
+  if (keys.values().some((trial) => trial === 'unknown'))
+    for (const group of all) if (!keys.has(group)) keys.set(group, await tryKeys(client, group, options))
+  const used = new Set(keys.values().flatMap((trial) => (typeof trial === 'object' ? [trial.secret] : [])))
   const hasSpareKey = groupSecrets.some((secret) => !used.has(secret))
   const isOther = (group: OwnGroup): boolean =>
     hasNamesake(group, fitting) && (keys.get(group) === 'refused' || (keys.get(group) === 'unknown' && !hasSpareKey))
