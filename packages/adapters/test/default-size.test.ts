@@ -71,13 +71,15 @@ it(
 
 it(
   'unstorage lifts the limit that release 0.13 has set, and evicts only with maxBytes',
-  on('replica', async (db, { pass }) => {
+  on('replica', async (db, { pass, logged }) => {
     const old = db.writer(defineMap('unstorage', undefined, { maxBytes: SIZE / 2 }))
     await old.extend(numbers(12).map((n) => [`old ${n}`, PAGE]))
     const driver = unstorageDriver(db)
     await pass(100)
     for (const n of numbers(5)) await driver.setItem(`new ${n}`, PAGE)
     expect(await driver.getKeys('old')).toHaveLength(12)
+    await db.writer(defineMap('unstorage')).delete('old 0')
+    expect(logged).toEqual([])
     await unstorageDriver(db, { maxBytes: 50_000 }).setItem('last', PAGE)
     expect(await driver.getKeys('')).toEqual(['last', 'new 4'])
   }),

@@ -72,5 +72,8 @@ it('a cursor that has missed entries stops no append', () =>
     const topic = db.writer(Events)
     await appendAll(topic, 66)
     await topic.seek('retired', 0)
+    await topic.seek('billing', topic.start)
+    await expect(topic.append(ENTRY)).rejects.toMatchObject(HELD)
+    await topic.seek('billing', topic.end)
     expect(await appendAll(topic, 5)).toBe(5)
   }))

@@ -44,7 +44,7 @@ export class MapLimitSender<K, V> {
     const { bounds, limits } = machine.state
     const [entries, bytes] = this.#given
     if (entries === null && bytes === null) {
-      if (bounds === undefined || this.#hasWarned) return
+      if (bounds === undefined || this.#hasWarned || (limits[0] === Infinity && limits[1] === SELF_LIMITED)) return
       this.#hasWarned = true
       const text = `the Map ${publicName} evicts entries beyond maxEntries ${limits[0]} or maxBytes ${limits[1]}, which another definition has set; name these limits in this one too, or lift them with Infinity`
       return warnOnce(logger, text)
