@@ -36,7 +36,7 @@ export function openSql(
     )
   if (groups.isStandalone === true && joining.quorum === undefined) joining.replicas ??= 1
   const { endpoint } = groups
-  const machine = statementMachine(endpoint.clock)
+  const machine = statementMachine(endpoint.clock, endpoint.logger)
   const group = groups.join({ ...joining, name, copy, timingInId: false, machine })
   const calls = new SqlCalls(group as SqlGroup, endpoint, intMode, copy)
   if (copy) withoutContext(() => evictDeparted(calls, endpoint, group, (wait) => discovery.events(wait)))
