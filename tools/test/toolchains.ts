@@ -159,6 +159,33 @@ function itRunsOnDeno(project: Project): void {
     write(project, 'main.ts', program)
     expect(await runDocumented(project, 'deno run')).toMatch(/^RangeError\n.*2.* malformed JSON\n$/)
   })
+
+  it('Deno: with --allow-all, SQLite converts an imported file, and refuses a backup with a flipped bit', async () => {
+    const program = `
+      import { globSync, readFileSync, writeFileSync } from 'node:fs'
+      import { DatabaseSync } from 'node:sqlite'
+      import { createNetwork, groupKey } from 'mosaik'
+      import { openSql } from 'mosaik/sqlite'
+      const dataDir = Deno.makeTempDirSync({ dir: '.', prefix: 'data-' })
+      const db = new DatabaseSync(dataDir + '/plain.db')
+      db.exec("CREATE TABLE t (v); INSERT INTO t (rowid, v) VALUES (5, 'owes 100'), (9, zeroblob(3000000))")
+      db.close()
+      await using network = await createNetwork('pages', { listen: [], dataDir, logger: false })
+      const sql = openSql(network, { key: groupKey('pages'), restore: { from: dataDir + '/plain.db' } })
+      const value = async (query) => (await sql.execute(query)).rows[0][0]
+      const backUp = () => sql.group.backup({ to: dataDir + '/backup.db' }).then(() => 'saved', ({ message }) => message)
+      do await sql.execute('INSERT INTO t VALUES (1)').then(backUp)
+      while (!(await value('SELECT sums FROM _mosaik')).includes('pages'))
+      console.log(sql.group.level + ' ' + (await value('SELECT min(rowid) FROM t')), await backUp())
+      const [path] = globSync(dataDir + '/groups/*/state/*.db')
+      const bytes = readFileSync(path)
+      bytes[bytes.indexOf('owes 100') + 5] ^= 8
+      writeFileSync(path, bytes)
+      console.log(await backUp())`
+    write(project, 'main.ts', program)
+    const printed = await project.run('sh', '-c', 'DENO_NO_UPDATE_CHECK=1 node_modules/.bin/deno run --allow-all main.ts')
+    expect(printed).toMatch(/^6 5 saved\n.*has pages that this database has not written/)
+  })
 }
 
 const JEST_FLAGS = `--runInBand --no-cache --no-watchman --testTimeout=${30_000 * TIME_FACTOR}`

@@ -1,26 +1,18 @@
 /** Adds up all pages of a file, to give it its first page sum, or to check it against the one that it stores. */
-import { closeSync, openSync, readSync } from 'node:fs'
+import { closeSync, openSync, read, readSync } from 'node:fs'
 import type { DatabaseSync } from 'node:sqlite'
+import { promisify } from 'node:util'
+import { crc32 } from 'node:zlib'
 import { MosaikError } from '@mosaik/core'
 import { type Image, PageReader } from '../logic/page-reader.ts'
 import { PageSum } from './page-sum.ts'
 import { addPointerMap } from './pointer-map.ts'
 import { damageError, localFailure, pragmaNumber, sqlite } from './runtime.ts'
 import { addSumsColumn, OWN_TABLE, ownRootOf, storedSums, storeSums } from './stored-sums.ts'
-import { needsThread, onThread, type ThreadOptions } from './threads.ts'
+import { needsThread, type ThreadOptions } from './threads.ts'
 
-/** Computes the CRC-32 of each page. It borrows the descriptor, because closing one would drop the process's locks on the file. */
-const PROGRAM = `
-  const { parentPort, workerData: { fd, pageSize, pages } } = process.getBuiltinModule('node:worker_threads')
-  const { readSync } = process.getBuiltinModule('node:fs')
-  const { crc32 } = process.getBuiltinModule('node:zlib')
-  const crcs = new Uint32Array(pages)
-  const block = Buffer.alloc(2 ** 20)
-  for (let page = 0; page < pages; ) {
-    readSync(fd, block, 0, block.length, page * pageSize)
-    for (let at = 0; at < block.length && page < pages; at += pageSize) crcs[page++] = crc32(block.subarray(at, at + pageSize))
-  }
-  parentPort.postMessage(crcs, [crcs.buffer])`
+/** Bytes that one step reads. Their checksums take about a millisecond. */
+const STEP_BYTES = 2 ** 20
 
 /** An image whose pages lie in a file, unless later commits have overwritten them. */
 export interface OpenImage extends Image {
@@ -32,13 +24,26 @@ export interface OpenImage extends Image {
 /** Returns the page sum of an image, and closes it. */
 export async function pageSumOf(image: OpenImage, ownRoot: number, options: ThreadOptions): Promise<number> {
   try {
-    const { fd, pageSize, pages } = image
-    const isLarge = needsThread(pages * pageSize, options)
-    const crcs = isLarge ? await onThread<Uint32Array>(PROGRAM, { fd, pageSize, pages }, options.signal) : []
+    const crcs = needsThread(image.pages * image.pageSize, options) ? await crcsOf(image, options.signal) : []
     return new PageSum(new PageReader(image), ownRoot).total((page) => (image.isInFile(page) ? crcs[page - 1] : undefined))
   } finally {
     image.close()
   }
+}
+
+/**
+ * Returns the CRC-32 of each page in the file, which the thread pool reads. A worker would not do: Deno's cannot borrow a descriptor,
+ * and closing one of its own would drop the process's locks on the file.
+ */
+async function crcsOf({ fd, pageSize, pages }: OpenImage, signal: AbortSignal): Promise<Uint32Array> {
+  const crcs = new Uint32Array(pages)
+  const block = Buffer.alloc(STEP_BYTES)
+  for (let page = 0; page < pages;) {
+    await promisify(read)(fd, block, 0, block.length, page * pageSize)
+    signal.throwIfAborted()
+    for (let at = 0; at < block.length && page < pages; at += pageSize) crcs[page++] = crc32(block.subarray(at, at + pageSize))
+  }
+  return crcs
 }
 
 /**
@@ -85,6 +90,6 @@ const shapeOf = (db: DatabaseSync): Shape => ({ pageSize: pragmaNumber(db, 'page
 
 function openCopy(path: string, { pageSize, pages }: Shape): OpenImage {
   const fd = openSync(path, 'r')
-  const read = (page: number, bytes: Uint8Array): number => readSync(fd, bytes, 0, pageSize, (page - 1) * pageSize)
-  return { fd, pageSize, pages, read, isInFile: () => true, close: () => closeSync(fd) }
+  const readPage = (page: number, bytes: Uint8Array): number => readSync(fd, bytes, 0, pageSize, (page - 1) * pageSize)
+  return { fd, pageSize, pages, read: readPage, isInFile: () => true, close: () => closeSync(fd) }
 }
