@@ -12,26 +12,28 @@ const MAX_TERMS = 50
 
 type Trigger = readonly [event: string, action: string]
 
-/** Returns the triggers from level 6 on, which give one function the new and the old size of a row. Their body runs only on full volumes. */
-export function countingTriggers(columns: readonly string[]): Trigger[] {
-  const added = rowSize('new', columns)
-  const removed = rowSize('old', columns)
-  const count = (sizes: string): string =>
-    `WHEN _mosaik_sizes(${sizes}) BEGIN UPDATE _mosaik_tally SET bytes = bytes + _mosaik_bytes() WHERE rowid = 1; END`
+/**
+ * Returns the triggers from level 6 on, which give a function the new and the old size of a row. Their body runs only on full volumes.
+ * Each argument and each term costs time for every row, so the column that is the `rowid` has a constant size.
+ */
+export function countingTriggers(columns: readonly string[], rowid: string | undefined): Trigger[] {
+  const added = rowSize('new', columns, rowid)
+  const removed = rowSize('old', columns, rowid)
+  const count = (call: string): string => `WHEN ${call} BEGIN UPDATE _mosaik_tally SET bytes = bytes + _mosaik_bytes() WHERE rowid = 1; END`
   return [
-    ['AFTER INSERT', count(`${added}, 0`)],
-    ['AFTER UPDATE', count(`${added}, ${removed}`)],
-    ['AFTER DELETE', count(`0, ${removed}`)],
+    ['AFTER INSERT', count(`_mosaik_added(${added})`)],
+    ['AFTER UPDATE', count(`_mosaik_changed(${added}, ${removed})`)],
+    ['AFTER DELETE', count(`_mosaik_removed(${removed})`)],
   ]
 }
 
 /** Returns an expression for the size that a row has below level 6, with texts in bytes. The runtime may lack a column's collation. */
-function rowSize(row: 'new' | 'old', columns: readonly string[]): string {
-  const values = columns.map((name) => `${row}.${quotedName(name)}`)
+function rowSize(row: 'new' | 'old', columns: readonly string[], rowid: string | undefined): string {
+  const values = columns.filter((name) => name !== rowid).map((name) => `${row}.${quotedName(name)}`)
   // Only text and blobs compare as at least ''.
   const sizes = values.map((value) => `iif(${value} COLLATE BINARY >= '', octet_length(${value}), 8)`)
-  const emptySlots = Math.ceil(columns.length / SLOTS.length) * SLOTS.length - columns.length
-  const parts = [`${8 * emptySlots}`]
+  const slots = Math.ceil(columns.length / SLOTS.length) * SLOTS.length
+  const parts = [`${8 * (slots - values.length)}`]
   while (sizes.length > 0) parts.push(`(${sizes.splice(0, MAX_TERMS).join(' + ')})`)
   return parts.join(' + ')
 }
