@@ -186,6 +186,17 @@ describe('a member of a group at level 5', { tags: ['slow'] }, () => {
     expect([await levelAfterUpgrade(other), isConverted(path)]).toEqual([6, true])
   })
 
+  it('says that it converts while it is not ready', async () => {
+    const { cluster, odd } = await withUnconverted()
+    const gate = Promise.withResolvers()
+    const machine = sqlMachine('CREATE TABLE t (v)')
+    vi.spyOn(machine.levelHooks, 'convert').mockReturnValueOnce(gate.promise)
+    await cluster.restart(odd, { machine: () => machine })
+    await cluster.until(() => odd.groups.unready()[0]?.reason.includes('converts its SQLite file'), 'the reason')
+    gate.resolve()
+    await cluster.until(() => odd.groups.unready().length === 0, 'the start')
+  })
+
   it('fetches a converted file if it cannot convert, and the group has risen without it', async () => {
     const { cluster, odd, other, path, restart, levelAfterUpgrade } = await withUnconverted()
     await cluster.pass('61m')

@@ -16,6 +16,8 @@ export function fileWork({ env }: DriverContext, signal: AbortSignal): FileWork 
 
 /** Does the work on a whole file that `ROW_SUM_LEVEL` needs once: its conversion, and its first page sum. */
 export class Conversion {
+  /** Says why the member waits, while it converts. */
+  whyBusy: string | undefined
   readonly #context: DriverContext
   /** Monotonic time before which no page sum begins. It is infinite while one runs. */
   #sumAt = 0
@@ -31,7 +33,8 @@ export class Conversion {
       const converting = machine.levelHooks?.convert?.(what, fileWork(this.#context, signal))
       if (converting === undefined) return
       logger.info(CONVERTS)
-      const obstacle = await converting
+      this.whyBusy = CONVERTS
+      const obstacle = await converting.finally(() => (this.whyBusy = undefined))
       if (obstacle !== undefined) logger.warn(UNCONVERTED, obstacle)
     } catch (cause) {
       signal.throwIfAborted()
