@@ -14,6 +14,7 @@ const RELEASES = [
   { version: '0.11.0', format: 9, levels: [4, 4, 3] },
   { version: '0.12.0', format: 10, levels: [5, 5, 3] },
   { version: '0.13.0', format: 10, levels: [5, 5, 3] },
+  { version: '0.14.0', format: 11, levels: [6, 6, 3] },
 ]
 
 function unpack({ version, format }) {

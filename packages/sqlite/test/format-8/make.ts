@@ -1,5 +1,5 @@
 /**
- * Writes the stores of format 8, 9 or 10. DIST is the directory `dist` of an installed release from 0.10.0 on.
+ * Writes the stores of formats 8 to 11. DIST is the directory `dist` of an installed release from 0.10.0 on.
  *
  *     node make.ts DIST FILE.json
  */
@@ -7,6 +7,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { COMMANDS, type Release } from '../format-7/program.ts'
 import { packStores } from '../stores.ts'
 import { BACKUPS, startMembers } from './program.ts'
@@ -28,6 +29,7 @@ async function runUntilKilled(dist: string, directory: string): Promise<void> {
   await transaction.execute(note('commit'))
   await sql.group.backup!({ to: join(directory, BACKUPS.sql) })
   const backedUp = await data()
+  if (sql.group.level === 6) await delay(3_000) // a further checkpoint stores the first page sum
 
   await Promise.allSettled(COMMANDS.map((command) => machine.execute(command)))
   await diary.execute('tail')
