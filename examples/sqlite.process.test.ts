@@ -113,6 +113,7 @@ it(
     expect(await order(second[1], 'cap')).toMatchObject({ id: 4 })
     await stop(second)
 
+    for (const socket of globSync(join(room.path, 'health-*'))) rmSync(socket)
     expect(await inJob('mosaik restore shop-*.gz --extract shop.db').ended).toBe(0)
     const third = await deploy({ SQL_KEY: 'second key', SQL_RESTORE: join(room.path, 'shop.db') })
     expect(await order(third[2], 'cap')).toMatchObject({ id: 4 })
