@@ -19,6 +19,9 @@ const WRITES: Record<string, (sql: SqlClient) => Promise<unknown>> = {
 const fleet = new Fleet(1, [32, 32, 32])
 const outcomes: Record<string, string> = {}
 await fleet.run(async () => {
+  const first = fleet.sql(0).migrate(['CREATE TABLE one AS SELECT 1', 'CREATE TABLE other AS SELECT zeroblob(5e7) FROM one'])
+  outcomes['before the first checkpoint'] =
+    `${await fleet.outcome(first)}, then ${await fleet.outcome(fleet.sql(0).execute('DROP TABLE IF EXISTS one'))}`
   await fleet.sql(0).executeMultiple('CREATE TABLE t (id INTEGER PRIMARY KEY, v); CREATE TABLE copy (id, v)')
   for (let i = 0; i < 17; i++) {
     await fleet.sql(0).execute(FILL)
@@ -34,4 +37,4 @@ await fleet.run(async () => {
     await fleet.wait(5_000)
   }
 })
-console.log(JSON.stringify(outcomes))
+console.log(JSON.stringify({ outcomes, logged: fleet.logged }))

@@ -13,9 +13,11 @@ function run(...words) {
 
 describe.runIf(canRun('small volumes', canMount ? undefined : 'unshare cannot mount a tmpfs'))('on small volumes', () => {
   it('an oversized write fails only its call, while a replica is down', () => {
-    const { 'index that fits': fitting, ...oversized } = run('oversized.ts')
+    const { outcomes, logged } = run('oversized.ts')
+    const { 'index that fits': fitting, ...oversized } = outcomes
+    expect(logged.filter((line) => line.includes('the store has failed'))).toEqual([])
     expect(Object.entries(oversized).filter(([, outcome]) => outcome !== 'SQLITE_FULL, then ok')).toEqual([])
-    expect([Object.keys(oversized).length, fitting]).toEqual([7, 'ok, then ok'])
+    expect([Object.keys(oversized).length, fitting]).toEqual([8, 'ok, then ok'])
   })
 
   it.each(Array.from({ length: sized(2, 20) }, (_, i) => i + 1))('kills lose no write, and store no refused one: seed %d', (seed) => {
