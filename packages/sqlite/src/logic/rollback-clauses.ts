@@ -34,6 +34,9 @@ function textsAfter(start: string, sql: string): string[] {
 const OR = String.raw`(?:INSERT|UPDATE)\s+OR`
 const hasClause = (start: string, sql: string): boolean => textsAfter(start, sql).length > 0
 
+const hasOwnClause = (sql: string): boolean => /\b(?:INSERT|UPDATE)\s+OR\b|\bREPLACE\s+INTO\b/i.test(masked(withoutParameters(sql)))
+const firesOnDelete = (trigger: string): boolean => /\bDELETE\s+ON\b/i.test(masked(trigger))
+
 /** A message that is computed may be any. */
 function raises(sql: string, message: string): boolean {
   return textsAfter(String.raw`RAISE\s*\(`, sql).some((rest) => {
@@ -51,8 +54,8 @@ export function meetsRollback({ errcode, message }: Conflict, statement: string,
   const programs = reached.filter(({ type }) => type !== 'table').map(({ sql }) => sql)
   if (errcode === TRIGGER) return programs.some((sql) => raises(sql, message))
   if (hasClause(OR, statement)) return true
-  // A statement's own clause overrides those of its triggers and tables.
-  if (/\b(?:INSERT|UPDATE)\s+OR\b|\bREPLACE\s+INTO\b/i.test(masked(withoutParameters(statement)))) return false
+  // A statement's own clause overrides those of its triggers and tables. A DELETE, also that of a cascade, does not pass it on.
+  if (hasOwnClause(statement) && !programs.some(firesOnDelete)) return false
   if (programs.some((sql) => hasClause(OR, sql))) return true
   const tables = errcode === CHECK ? [] : reached.filter(({ type, name }) => type === 'table' && message.includes(`: ${name}.`))
   return tables.some(({ sql }) => hasClause(String.raw`ON\s+CONFLICT`, sql))

@@ -53,6 +53,13 @@ describe('a clause that says ROLLBACK', () => {
     CREATE TRIGGER nested AFTER INSERT ON outer BEGIN INSERT INTO moves VALUES (new.v); END;
     CREATE TRIGGER copied AFTER UPDATE ON outer BEGIN INSERT OR ROLLBACK INTO plain (id) VALUES (new.v); END;
     CREATE TRIGGER both AFTER DELETE ON outer BEGIN INSERT INTO strict VALUES (7); INSERT INTO plain (id) VALUES (1); END;
+    CREATE TABLE parent (id PRIMARY KEY);
+    CREATE TABLE child (id REFERENCES parent ON DELETE CASCADE);
+    CREATE TRIGGER orphaned BEFORE DELETE ON child BEGIN INSERT OR ROLLBACK INTO plain (id) VALUES (old.id); END;
+    CREATE TABLE queue (v);
+    CREATE TRIGGER drained AFTER UPDATE ON queue BEGIN DELETE FROM queue; END;
+    CREATE TRIGGER taken AFTER DELETE ON queue BEGIN INSERT INTO strict VALUES (old.v); END;
+    INSERT INTO parent VALUES (1); INSERT INTO child VALUES (1); INSERT INTO queue VALUES (1);
     INSERT INTO plain (id) VALUES (1); INSERT INTO strict VALUES (1); INSERT INTO outer VALUES (1)`
   const EARLIER = 'INSERT INTO earlier VALUES (1)'
 
@@ -66,6 +73,9 @@ describe('a clause that says ROLLBACK', () => {
     ['UPDATE moves SET cents = 2', true],
     ['INSERT INTO outer VALUES (900)', true],
     ['UPDATE outer SET v = 1', true],
+    ['REPLACE INTO parent VALUES (1)', true],
+    ['UPDATE OR IGNORE queue SET v = 1', true],
+    ['UPDATE OR ABORT outer SET v = 1', false],
     ['INSERT INTO plain (id) VALUES (1)', false],
     ['INSERT OR ROLLBACK INTO plain (parent) VALUES (9)', false],
     ["INSERT OR ROLLBACK INTO plain (v) VALUES (json('{'))", false],
