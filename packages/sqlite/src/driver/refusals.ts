@@ -112,7 +112,7 @@ function noRoom(why: string): MosaikError {
 }
 
 export const noGrowth = (): MosaikError => noRoom('are full, and the command would add data; delete rows')
-export const tooMuchGrowth = (bytes: number): MosaikError =>
-  noRoom(`lack room for the write, which adds ${bytes} bytes to the file; split it`)
+export const tooMuchGrowth = (bytes: number, canSplit: boolean): MosaikError =>
+  noRoom(`lack room for the write, which adds ${bytes} bytes to the file; ${canSplit ? 'split it' : 'delete rows first'}`)
 export const tooManyRows = (bytes: number): MosaikError =>
   noRoom(`lack room for the command, which changes over ${bytes} bytes of rows; split it`)

@@ -2,12 +2,15 @@ import { fileLog } from '@mosaik/node'
 import { describe, expect, it, vi } from 'vitest'
 import { GuardedConnection } from '../../src/driver/connection.ts'
 import { SqlMember } from '../../src/sql/driver/machine.ts'
-import { addedFiles, needsRehearsal } from '../../src/sql/logic/runaways.ts'
+import { addedFiles } from '../../src/sql/logic/growth.ts'
+import { needsRehearsal } from '../../src/sql/logic/runaways.ts'
 import { manyRows } from '../support.ts'
 import { codeOf, column, withPods } from './pods.ts'
 
 const MIB = 2 ** 20
 const statement = (sql) => [sql, [], 0, '']
+const TABLE = { columns: ['v', 'w'].map((name) => ({ name, isGenerated: false, fallback: '' })), hasDependents: false }
+const findTable = (name) => (['a', 't'].includes(name) ? TABLE : undefined)
 
 it.each([
   ['INSERT INTO t VALUES ((SELECT v FROM a))', 0],
@@ -20,7 +23,14 @@ it.each([
   ['CREATE UNIQUE INDEX IF NOT EXISTS i ON a (v DESC, w) WHERE v > 1', 2.5],
   ['REINDEX', 2.5],
   ['ALTER TABLE t DROP COLUMN v', 2.5],
-  ["INSERT INTO search (search) VALUES ('rebuild')", 2.5],
+  ["INSERT INTO search (search) VALUES ('rebuild')", Infinity],
+  ['BEGIN; CREATE TABLE u (v AS (1)); CREATE INDEX i ON a (v); INSERT INTO u VALUES (1)', 2.5],
+  ['CREATE TABLE u AS SELECT zeroblob(9)', Infinity],
+  ['CREATE TABLE u AS VALUES (zeroblob(9))', Infinity],
+  ['CREATE TABLE u AS SELECT v, "V" FROM a', Infinity],
+  ['CREATE TABLE u AS SELECT "a text" FROM a', Infinity],
+  ['CREATE INDEX i ON t (v); INSERT INTO t SELECT * FROM a', Infinity],
+  ['UPDATE a SET v = zeroblob(9); CREATE INDEX i ON a (v)', Infinity],
   ['INSERT INTO a SELECT * FROM a; INSERT INTO a SELECT * FROM a; CREATE INDEX i ON a (v)', 13],
   ['INSERT INTO t SELECT * FROM a_view', Infinity],
   ['INSERT INTO t SELECT ?, v FROM a', Infinity],
@@ -31,7 +41,7 @@ it.each([
   ["DELETE FROM search WHERE search MATCH 'a'", Infinity],
 ])('%s counts as %s copies of the file', (script, files) => {
   const statements = script.split('; ').map(statement)
-  expect([statements.some(needsRehearsal), addedFiles(statements, (name) => name === 'a')]).toEqual([files > 0, files])
+  expect([statements.some(needsRehearsal), addedFiles(statements, findTable)]).toEqual([files > 0, files])
 })
 
 /** Starts a replica whose store reports `volume.free` bytes, and a client. The table `t` has 1 MiB. */
@@ -62,6 +72,21 @@ it('skips the trial of a plain index while the volumes have room for ten files',
       expect(trials).toHaveBeenCalledTimes(count)
     })
 })
+
+const LONG_DEFAULT = `ALTER TABLE t ADD w DEFAULT '${'x'.repeat(20_000)}'`
+
+it.each([
+  ['CREATE TABLE u (v); CREATE INDEX wide ON u (v || zeroblob(20000))', 'INSERT INTO u SELECT * FROM t', 'split it'],
+  ['ALTER TABLE t ADD w AS (zeroblob(20000))', 'CREATE TABLE u AS SELECT w FROM t', 'split it'],
+  [LONG_DEFAULT, 'CREATE TABLE u AS SELECT * FROM t', 'split it'],
+  [LONG_DEFAULT, 'CREATE INDEX i ON t (w)', 'delete rows first'],
+  ['SELECT 1', 'CREATE TABLE u AS SELECT zeroblob(2e7)', 'split it'],
+])('refuses a write that outgrows the file, although its words are plain: %#', { tags: ['slow'] }, (schema, write, advice) =>
+  onVolume(16 * MIB, async ({ x: { sql } }) => {
+    await sql.executeMultiple(schema)
+    await expect(sql.execute(write)).rejects.toMatchObject({ code: 'SQLITE_FULL', message: expect.stringContaining(`file; ${advice}`) })
+  }),
+)
 
 it('refuses a write whose checkpoint would not fit, until the volumes have grown', { tags: ['slow'] }, () =>
   onVolume(6 * MIB, async ({ x: { sql }, volume, wait }) => {
