@@ -2,7 +2,7 @@ import { format } from 'node:util'
 import type { Run } from '@mosaik/cli'
 import { abortable, deadline, LISTENER_TAG, WATCHER_TAG } from '@mosaik/core/internal'
 import { inspect, withRates } from '@mosaik/inspect'
-import { type Logger, MosaikError, type Network } from '@mosaik/node'
+import { type Logger, MosaikError, type Network, type PeerId } from '@mosaik/node'
 import { invalidOption } from './errors.ts'
 import { createMonitor, type Monitor, type Overview, VISITOR } from './monitor/index.ts'
 import { loadSetup, type Setup } from './setup.ts'
@@ -89,18 +89,35 @@ export function withMonitor(network: Network, logger: Logger = network.discovery
   return { network, monitor, logger, setup: setups.get(network), [Symbol.dispose]: () => monitor[Symbol.dispose]() }
 }
 
-/** Polls the members of groups, and the clients, which may be the only nodes that know a collection's settings. A failed member announces no group, so it needs `all`. When many commands start at once, they may at first find only each other. */
+/** Polls the members of groups, and the clients, which may be the only nodes that know a collection's settings. A failed member announces no group, so it needs `all`. */
 export async function refreshMembers(
-  { network: { discovery }, monitor }: NetworkClient,
+  { network, monitor }: NetworkClient,
   signal: AbortSignal,
   nodes: 'members' | 'all' = 'members',
 ): Promise<Overview> {
-  const found = (within: AbortSignal): Promise<unknown> =>
-    discovery.catalog.until((catalog) => [...catalog].some((entry) => !entry.hasTag(VISITOR)), { signal: within })
-  const late = (): Error =>
-    new MosaikError('ERR_NOT_FOUND', `only other mosaik commands were found within ${FIND_PEER_MS / 1000} s; start the program first`)
-  await deadline(discovery.endpoint.clock, FIND_PEER_MS, found, late, { signal })
+  if (!(await findsProgram(network, signal)))
+    throw new MosaikError('ERR_NOT_FOUND', `only other mosaik commands were found within ${FIND_PEER_MS / 1000} s; start the program first`)
   return monitor.refresh({ signal, only: ({ groups, isTransient }) => nodes === 'all' || groups.size > 0 || isTransient === true })
+}
+
+/** Waits for a node that is not a command, and says whether there is one. Commands that start together may at first find only each other. */
+export async function findsProgram({ discovery }: Network, signal: AbortSignal): Promise<boolean> {
+  const { clock } = discovery.endpoint
+  const programs = (): PeerId[] => [...discovery.catalog.value].filter((entry) => !entry.hasTag(VISITOR)).map(({ peerId }) => peerId)
+  if (programs().length > 0) return true
+  const late = (): Error => new MosaikError('ERR_TIMEOUT', 'no node of a program has responded')
+  const found = (within: AbortSignal): Promise<unknown> => discovery.catalog.until(() => programs().length > 0, { signal: within })
+  const synced = (within: AbortSignal): Promise<unknown> =>
+    Promise.any(
+      programs()
+        .slice(0, SYNCED_PEERS)
+        .map((peer) => discovery.syncWith(peer, { signal: within })),
+    )
+  // The first node to appear knows the others.
+  await deadline(clock, FIND_PEER_MS, found, late, { signal })
+    .then(() => deadline(clock, SYNC_MS, synced, late, { signal }))
+    .catch(() => signal.throwIfAborted())
+  return programs().length > 0
 }
 
 /**

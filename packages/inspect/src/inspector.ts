@@ -1,6 +1,7 @@
 import { type Endpoint, MosaikError } from '@mosaik/core'
 import { check, optionNames, perProcess, warnUnknownOptions } from '@mosaik/core/internal'
 import { resolveRules } from '@mosaik/discovery/internal'
+import { tagFailedGroups } from './driver/failed-tags.ts'
 import { recordHistory } from './driver/recorder.ts'
 import { NodeReporter } from './driver/reporter.ts'
 import { ReportServer } from './driver/server.ts'
@@ -32,6 +33,7 @@ export function createInspector(node: Inspected, options: InspectorOptions = {})
   const reporter = new NodeReporter(node, recordHistory(node, closed.signal), areNamesShown)
   const server = isServing ? new ReportServer(node.discovery, reporter, tickets) : undefined
   if (!isServing) tagWhileUnready(node, closed.signal)
+  if (!isServing || requireTicket !== undefined) tagFailedGroups(node, closed.signal)
   reporters.set(endpoint, reporter)
   return {
     [Symbol.dispose]: () => {

@@ -1,6 +1,6 @@
 import { Argument, type ProgramCommand, type Run } from '@mosaik/cli'
 import { MosaikError, type Network } from '@mosaik/node'
-import { startCliNode, waitForPeers, withMonitor } from '../connect.ts'
+import { findsProgram, startCliNode, waitForPeers, withMonitor } from '../connect.ts'
 import { checkAddress, checkOwnPorts, checkSecretMismatch } from '../monitor/connectivity.ts'
 import { diagnose } from '../monitor/diagnose.ts'
 import type { Finding, Overview } from '../monitor/types.ts'
@@ -40,6 +40,7 @@ export const doctor: ProgramCommand<{ readonly address?: string }> = {
     tell(checkOwnPorts(network))
     if (options.address !== undefined) tell(await checkAddress(network, options.address, signal))
     if (await findsPeers(run, network, tell)) {
+      await findsProgram(network, signal)
       using client = withMonitor(network)
       const overview = await client.monitor.refresh({ measure: MEASURE_MS, signal })
       for (const finding of diagnose(overview, Date.now())) tell(finding)

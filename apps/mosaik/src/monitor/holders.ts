@@ -4,13 +4,16 @@ import type { ListedGroupReport, NodeReport } from '@mosaik/inspect'
 import { byName, type NameOf, type ObservedNode, readable } from './observed-node.ts'
 import type { HolderState } from './types.ts'
 
+/** Matches the title of a store, such as `group book (17c56f61e2)`. */
+const TITLE = /^(\w+) (.*?)(?: \([0-9a-f]+\))?$/s
+
 /** A node that has a group open, with what it says of that group. */
 export interface Holding {
   readonly holder: HolderState
   readonly listed: ListedGroupReport
 }
 
-/** Returns a node's list of groups. For release 0.13, it builds one from the other lists, which omit failed groups and most clients. */
+/** Returns a node's list of groups. For release 0.13, it builds one from the other lists, which omit most clients. */
 export function groupListOf(report: NodeReport | undefined): readonly ListedGroupReport[] {
   if (report === undefined) return []
   const { groupList, groups, clientOf = [], memory } = report
@@ -25,13 +28,28 @@ export function groupListOf(report: NodeReport | undefined): readonly ListedGrou
   const clients = clientOf.map(({ group: id, name, missing: reason }): ListedGroupReport => {
     return { id, name, kind: 'database', role: 'client', state: reason === undefined ? 'serving' : 'waiting', reason, machine: undefined }
   })
-  return [...members, ...clients]
+  return [...members, ...clients, ...storesOf(report)]
+}
+
+/** Release 0.13 lists the store of a failed group as unopened. Only a warning tells them apart, while the report has it. */
+function storesOf({ unopenedStores, warnings }: NodeReport): readonly ListedGroupReport[] {
+  const { count = 0, stores = [] } = unopenedStores ?? {}
+  const unopened = { role: 'stored', state: 'unopened', reason: undefined, machine: undefined } as const
+  const shown = stores.map(({ directory, title = '' }): ListedGroupReport => {
+    const id = directory.match(/[0-9a-f]{64}/g)?.at(-1) as GroupId | undefined
+    const [, kind = 'group', name] = TITLE.exec(title) ?? []
+    const hasFailed = id !== undefined && warnings.some(({ text }) => text.startsWith(`${title}: this member has failed`))
+    if (!hasFailed) return { id, name, kind, directory, ...unopened }
+    // The report does not say whether the group has a machine, and a backup must not assume that it has none.
+    return { id, name, kind, role: 'member', state: 'failed', reason: "the node's log says why", machine: 'memory' }
+  })
+  return count > stores.length ? [...shown, { id: undefined, name: undefined, kind: 'group', ...unopened }] : shown
 }
 
 /** Returns, for each group, the nodes that have it open. Members come first. */
 export function holdingsOf(observed: readonly ObservedNode[], nameOf: NameOf): ReadonlyMap<GroupId, readonly Holding[]> {
-  const all = observed.flatMap(({ peerId, report }) =>
-    groupListOf(report).flatMap((listed) => {
+  const all = observed.flatMap(({ peerId, report, failed = [] }) =>
+    (report === undefined ? failed : groupListOf(report)).flatMap((listed) => {
       const { id, role, kind, state, reason } = listed
       if (id === undefined || role === 'stored' || state === 'unopened') return []
       return { id, listed, holder: { peerId, node: nameOf(peerId), role, kind, state, reason: reason && readable(reason, nameOf) } }

@@ -2,6 +2,7 @@ import { createWatch, MosaikError, type PeerId, sleep, type WaitOptions, type Wa
 import { deadline, TRANSIENT_TAG, UNREADY_TAG, VISITOR_TAG } from '@mosaik/core/internal'
 import type { Inspectable, InspectOptions, NodeReport } from '@mosaik/inspect'
 import { awaitedBy } from './awaited-peers.ts'
+import { failedAmong } from './failed-tags.ts'
 import type { ObservedNode } from './observed-node.ts'
 import { buildOverview } from './overview.ts'
 import { type NodeEventLog, timelineOf } from './timeline.ts'
@@ -99,6 +100,7 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
         isVisitor: entry.hasTag(VISITOR),
         isTransient: entry.hasTag(TRANSIENT_TAG),
         isUnready: entry.hasTag(UNREADY_TAG),
+        failed: unreachableSince === undefined ? failedAmong(entry) : [],
         rtt: unreachableSince === undefined ? (discovery.rtt(peerId) ?? rtt) : undefined,
         drift,
         report: unreachableSince === undefined ? report : undefined,

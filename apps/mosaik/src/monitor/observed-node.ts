@@ -1,5 +1,5 @@
 import type { FunctionId, GroupId, PeerId, StreamId, UniqueId } from '@mosaik/core'
-import type { NodeReport } from '@mosaik/inspect'
+import type { ListedGroupReport, NodeReport } from '@mosaik/inspect'
 import type { AwaitedPeer, Problem } from './types.ts'
 
 /** Everything known about one node: its catalog entry and its latest report. */
@@ -20,6 +20,8 @@ export interface ObservedNode {
   readonly isTransient?: boolean
   /** Whether the node serves no reports, and announces that one of its groups is not ready or is full. */
   readonly isUnready?: boolean
+  /** The failed groups that the node's entry names, because it withholds its reports. */
+  readonly failed?: readonly ListedGroupReport[]
   readonly rtt: number | undefined
   readonly drift: number | undefined
   readonly report: NodeReport | undefined

@@ -29,6 +29,7 @@ interface Opening {
 interface Opened {
   readonly id: GroupId
   readonly write: (n: number, size?: number) => Promise<unknown>
+  readonly close?: () => Promise<unknown>
 }
 
 interface Running {
@@ -54,7 +55,7 @@ const OPEN: Record<GroupName, (network: Network, how: Opening) => Opened> = {
     }
     const machine = { name: 'auction', apply, query: () => best, snapshot: () => best, install: (saved: number) => void (best = saved) }
     const group = network.groups.join({ key: groupKey(typo ? 'typo' : 'auction-key'), machine, copy: !network.groups.isClient, ...options })
-    return { id: group.id, write: (n) => group.execute(n) }
+    return { id: group.id, write: (n) => group.execute(n), close: () => group.close() }
   },
 }
 

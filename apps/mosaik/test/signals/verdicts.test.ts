@@ -1,12 +1,19 @@
-import { defineFunction, defineLocks, inspect, uniqueId } from '@mosaik/node'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { sleep } from '@mosaik/core'
+import { defineFunction, defineLocks, defineMap, inspect, uniqueId } from '@mosaik/node'
+import { simWorld } from '@mosaik/node/testing'
 import { describe, expect, it } from 'vitest'
+import { temporary } from '../../../../packages/sqlite/test/support.ts'
 import { functionRows } from '../../src/commands/tables.ts'
 import { describeEntries, groupAdvice } from '../../src/monitor/advice.ts'
 import { listAlerts } from '../../src/monitor/alerts.ts'
 import { diagnose } from '../../src/monitor/diagnose.ts'
+import { VISITOR } from '../../src/monitor/index.ts'
 import { buildOverview } from '../../src/monitor/overview.ts'
+import { createScene, NETWORK } from '../commands/scene.ts'
 import { group, member, NOW, observedNode, peer } from '../reports.ts'
-import { inService, REPLICAS } from './service.ts'
+import { exitCodeOf, inService, REPLICAS } from './service.ts'
 import { TROUBLES } from './troubles.ts'
 
 const look = (...nodes) => buildOverview(uniqueId('test'), NOW, nodes)
@@ -50,6 +57,46 @@ describe('a group without the report of a member', () => {
   })
 })
 
+it('a group that has failed on nodes without inspection fails doctor and the backup, until it is closed', { tags: ['slow'] }, () => {
+  const story = async (service) => {
+    await service.stop('web')
+    const bootstrap = service.nodes.get('r1').network.local.addresses
+    await using open = await service.world.node(NETWORK, { discovery: { bootstrap } })
+    await open.database('open', { replicas: 1 }).writer(defineMap('m')).set('a', 1)
+    const file = join(temporary(), 'all.gz')
+    writeFileSync(file, 'earlier')
+    const backup = (...more) =>
+      exitCodeOf(service.mosaik(['backup', file, '--group-secret', 'auction-key', '--exclude', 'shop', '--exclude', 'sql', ...more]))
+    await TROUBLES['apply throws'](service)
+    await service.pass(10)
+    expect((await service.mosaik('ls groups')).find(({ id }) => id === service.id)?.health).toBe('failed')
+    expect([(await service.doctor()).code, await backup(), readFileSync(file, 'latin1')]).toEqual([1, 1, 'earlier'])
+    expect(await backup('--exclude', service.id.slice(0, 10))).toBe(0)
+    for (const { groups } of service.nodes.values()) await groups.get('auction').close()
+    await service.pass(10)
+    expect((await service.doctor()).code).toBe(0)
+  }
+  return inService('auction', story, { inspect: false })
+})
+
+it.each([
+  ['waits for the program', 5_000, 0, '1 node, all reachable'],
+  ['fails without one', 60_000, 1, 'no running node was found, apart from mosaik commands'],
+])('a doctor that first finds another command %s', { tags: ['slow'] }, async (_, delay, code, text) => {
+  await using world = simWorld({ seed: 1, lan: true })
+  const play = async () => {
+    await using command = await world.node(NETWORK, { discovery: { tags: [VISITOR] } })
+    const bootstrap = command.local.addresses
+    const { mosaik } = createScene((name, discovery) => world.node(name, { discovery: { ...discovery, bootstrap } }))
+    const findings = []
+    const exited = exitCodeOf(mosaik('doctor', { onValue: (each) => void findings.push(each) }))
+    await sleep(world.clock, delay)
+    await using _program = await world.node(NETWORK, { discovery: { bootstrap } })
+    expect([await exited, findings.find(({ check }) => check === 'nodes').text]).toEqual([code, text])
+  }
+  await world.run(play, { within: '5m' })
+})
+
 describe('advice on a voter that the leader cannot reach', () => {
   const leader = observedNode('a', { groups: [led(member('b'), member('c', { isReachable: false }))] })
   const adviceWith = (parts) => groupAdvice(look(leader, observedNode('c', parts)).groups[0], NOW).join(' ')
@@ -73,6 +120,19 @@ describe('a node of release 0.13', () => {
     const full = observedNode('a', { groups: [{ ...led(member('b'), member('c')), kind: 'database' }], memory: { used: 2, limit: 2 } })
     const client = observedNode('web', { clientOf: [{ name: 'shop', group: uniqueId('shop'), missing: 'no replica', collections: [] }] })
     expect(look(full, client).groups.map(({ health }) => health)).toEqual(['stopped', 'full'])
+  })
+
+  it('has its stores in the overview, and a group is failed while a warning says so', () => {
+    const title = 'group book (17c56f61e2)'
+    const unopenedStores = { count: 2, stores: [{ directory: `/data/${uniqueId('book')}`, title }] }
+    const warned = (text) => look(observedNode('a', { unopenedStores, warnings: [{ text, count: 1, lastAt: NOW }] }))
+    expect(warned('group other (0123456789): this member has failed: boom')).toMatchObject({
+      groups: [],
+      unopened: [{ id: uniqueId('book'), name: 'book', kind: 'group' }, { name: undefined }],
+    })
+    const failed = warned(`${title}: this member has failed: boom`)
+    expect(failed.groups).toMatchObject([{ id: uniqueId('book'), name: 'book', health: 'failed', machine: 'memory' }])
+    expect(verdictsOf(diagnose(failed, NOW), 'groups')).toEqual(['problem'])
   })
 
   it('lists the store of a failed group as unopened, so none of its stores is offered for removal', () => {

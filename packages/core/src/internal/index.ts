@@ -54,7 +54,7 @@ export { isOnThisMachine, LISTEN_IS_DEFAULT, needsSecret } from '../net/own-mach
 export { localPair } from '../net/local-pair.ts'
 export { isSelfDial, selfDialError } from '../net/self-dial.ts'
 export { isSecretMismatch, secretOfTexts } from '../net/network-secret.ts'
-export { LISTENER_TAG, TRANSIENT_TAG, UNREADY_TAG, VISITOR_TAG, WATCHER_TAG } from '../net/visitor.ts'
+export { failedTag, LISTENER_TAG, TRANSIENT_TAG, UNREADY_TAG, VISITOR_TAG, WATCHER_TAG } from '../net/visitor.ts'
 export { perProcess } from '../per-process.ts'
 export { systemEnvironment } from '../system/environment.ts'
 export { systemMemory } from '../system/memory.ts'

@@ -18,3 +18,11 @@ export const TRANSIENT_TAG = 'mosaik-transient'
 
 /** Tag of a node that serves no inspection reports, while one of its groups is not ready or refuses new data. */
 export const UNREADY_TAG = 'mosaik-unready'
+
+/**
+ * Returns the tag by which a node that withholds its reports says that a group has failed on it. Tags are hashed, so the node also has
+ * the group's id as a tag. `machine` says where the group keeps a state that a backup would save.
+ */
+export function failedTag(group: string, machine: 'none' | 'memory' | 'disk'): string {
+  return `mosaik-failed:${group}:${machine}`
+}

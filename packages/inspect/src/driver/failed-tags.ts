@@ -1,0 +1,32 @@
+import { failedTag, VISITOR_TAG } from '@mosaik/core/internal'
+import type { Inspected } from '../types.ts'
+
+const INTERVAL_MS = 500
+/** Each group takes two of the entry's tags. */
+const MAX_GROUPS = 64
+
+/**
+ * Keeps tags for the failed groups in the entry of a node that withholds its reports. A failed member no longer announces its
+ * group, so tools would otherwise not know that the group exists. Ends when `signal` aborts.
+ */
+export function tagFailedGroups({ discovery, groups }: Inspected, signal: AbortSignal): void {
+  if (discovery.me.hasTag(VISITOR_TAG)) return
+  const { clock, logger } = discovery.endpoint
+  let tagged: ReadonlySet<string> = new Set()
+  const look = (): void => {
+    const failed = (groups.list?.() ?? []).flatMap((group) => (group.state === 'failed' ? group : [])).slice(0, MAX_GROUPS)
+    const wanted = new Set(failed.flatMap(({ id, kind, machine }) => [id, failedTag(id, kind === 'locks' ? 'none' : machine)]))
+    const ended = tagged.difference(wanted)
+    const begun = wanted.difference(tagged)
+    tagged = wanted
+    try {
+      if (ended.size > 0) discovery.removeTags(...ended)
+      if (begun.size > 0) discovery.addTags(...begun)
+    } catch (error) {
+      logger.warn('this node cannot announce its failed groups, so mosaik doctor and mosaik backup may miss them: %o', error)
+    }
+    cancel = clock.after(INTERVAL_MS, look)
+  }
+  let cancel = clock.after(INTERVAL_MS, look)
+  signal.addEventListener('abort', () => cancel())
+}
