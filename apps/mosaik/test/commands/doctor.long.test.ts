@@ -173,7 +173,7 @@ it('names expired tickets as the cause of a stopped database, and does not ask t
     await expect(mosaik('doctor', { onValue: (value) => void values.push(value) })).rejects.toMatchObject({ code: 'ERR_UNHEALTHY' })
     expect(values).toContainEqual(expect.objectContaining({ check: 'log', text: expect.stringContaining('needs a valid ticket') }))
     const [{ advice }] = await mosaik('group vault')
-    expect(advice.join(' ')).toContain('expired ticket')
+    expect(advice.join(' ')).toContain('the ticket expired')
     expect(advice.join(' ')).not.toMatch(/Start .* again|group NAME recover/)
   }
   await world.run(run, { within: '5m' })
