@@ -1,4 +1,4 @@
-import { createReadStream, statSync } from 'node:fs'
+import { createReadStream, realpathSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { streamBytes } from '@mosaik/cli/files'
@@ -35,10 +35,13 @@ interface Selected {
   readonly createdAt: string | undefined
   readonly collections: readonly SavedCollection[]
   readonly groups: readonly SavedGroup[]
+  readonly missing: Backup['missing']
   readonly files: readonly { readonly path: string | undefined; readonly saved: SavedFile | undefined }[]
 }
 
 const SQLITE_HEADER_BYTES = 16
+/** The default name of a group of `openSql`. A plain file has no name, and `--exclude` knows it by this one. */
+const PLAIN_NAME = 'sql'
 
 export const restore: ProgramCommand<RestoreFlags> = {
   name: 'restore',
@@ -54,9 +57,10 @@ export const restore: ProgramCommand<RestoreFlags> = {
     new Option('--database <name>', 'restore all collections into this database').conflicts('standalone'),
     new Option('--standalone', 'restore the collections of a database into standalone collections'),
     new Option('--check', 'only verify the file and list its contents; needs no network'),
-    new Option('--extract <file>', 'only write the SQLite database, or what --only selects, to a file; needs no network').conflicts(
-      'check',
-    ),
+    new Option(
+      '--extract <file>',
+      'only write the SQLite database, or what --only and --exclude select, to a file; needs no network',
+    ).conflicts('check'),
   ],
   main: (run) => failIfStopped(run, 'the restore was stopped before its first write', () => load(run)),
 }
@@ -67,6 +71,8 @@ async function load(run: Run<RestoreFlags>): Promise<void> {
   const selected = selectIn(await read(run, scratch), run)
   if (run.options.check === true) await check(run, selected, scratch, progress)
   else if (run.options.extract !== undefined) await extract(run, selected, run.options.extract)
+  else if (selected.createdAt === undefined && selected.files.length === 0)
+    createScreen(run.output, run.options).line('nothing to restore: the file has only a SQLite database, which --exclude skips')
   else {
     assertRestorable(selected, run.options)
     await write(run, selected, await prepare(run, selected, scratch), progress)
@@ -96,7 +102,11 @@ async function isDatabaseFile(file: string): Promise<boolean> {
 }
 
 function selectIn(file: Backup | PlainDatabase, { options, logger }: Run<RestoreFlags>): Selected {
-  if ('path' in file) return { createdAt: undefined, collections: [], groups: [], files: [{ path: file.path, saved: undefined }] }
+  if ('path' in file) {
+    const isSkipped = options.check !== true && options.exclude.includes(PLAIN_NAME)
+    const files = isSkipped ? [] : [{ path: file.path, saved: undefined }]
+    return { createdAt: undefined, collections: [], groups: [], files, missing: [] }
+  }
   const { createdAt, collections, groups = [], files = [], missing } = file
   const all = [...collections, ...groups, ...files]
   const selected = new Set(select(all, options))
@@ -108,6 +118,7 @@ function selectIn(file: Backup | PlainDatabase, { options, logger }: Run<Restore
     if (each.isStale) logger.warn('%s was saved with --stale, and may lack acknowledged writes', collectionTitle(each))
   return {
     createdAt,
+    missing,
     collections: collections.filter((each) => selected.has(each)),
     groups: groups.filter((each) => selected.has(each)),
     files: files.filter((each) => selected.has(each)).map((saved) => ({ path: saved.path, saved })),
@@ -133,26 +144,37 @@ async function check(run: Run<RestoreFlags>, selected: Selected, scratch: Scratc
 
 /** Writes a state on disk as the file that it is, and anything else as a backup of an earlier format. */
 async function extract({ options, output, signal }: Run<RestoreFlags>, selected: Selected, to: string): Promise<void> {
-  const { createdAt, collections, groups, files } = selected
+  const { createdAt, collections, groups, files, missing } = selected
+  const isFiltered = options.only.length + options.exclude.length > 0
   const [file, ...others] = files
-  if (createdAt === undefined) throw invalidOption(`${inputName(options.file)} is a SQLite database already; leave out --extract`)
+  if (file?.path === options.file && hasWriteAheadLog(options.file))
+    throw invalidOption(`${inputName(options.file)} is a SQLite database already, and a copy would lack its -wal file; leave out --extract`)
   if (to === '-' && (output.isJson || process.stdout.isTTY))
     throw invalidOption('--extract - writes binary data to the standard output; redirect it to a file or pipe, and leave out --json')
   if (isSameFile(options.file, to)) throw invalidOption(`--extract would replace the backup ${sanitize(to)}; give another file`)
-  if (others.length > 0 || (file !== undefined && options.only.length > 0 && collections.length + groups.length > 0)) {
+  if (others.length > 0 || (file !== undefined && isFiltered && collections.length + groups.length > 0)) {
     const titles = files.flatMap(({ saved }) => (saved === undefined ? [] : `${collectionTitle(saved)} (${saved.group.slice(0, 10)})`))
-    throw invalidOption(`--extract writes a state on disk to a file of its own; give --only just one of ${titles.join(', ')}`)
+    const rest = collections.length + groups.length > 0 ? ', or --exclude each of them to write the rest' : ''
+    throw invalidOption(`--extract writes a state on disk to a file of its own; give --only just one of ${titles.join(', ')}${rest}`)
   }
-  if (file === undefined && (options.only.length + options.exclude.length === 0 || collections.length + groups.length === 0))
+  if (file === undefined && (!isFiltered || collections.length + groups.length === 0))
     throw new MosaikError(
       'ERR_NOT_FOUND',
       `there is no SQLite database to extract from ${inputName(options.file)}; --check lists its contents`,
     )
-  const bytes = file === undefined ? encodeBackup({ createdAt, collections, groups, missing: [] }) : createReadStream(file.path as string)
+  const bytes =
+    file === undefined
+      ? encodeBackup({ createdAt: createdAt as string, collections, groups, missing })
+      : createReadStream(file.path as string)
   await writeFile(bytes, to, { signal })
   const written = file?.saved === undefined ? [...collections, ...groups] : [file.saved]
   for (const each of written) output.value(factsOf(each))
-  createScreen(output, options).note(`${countOf(written)} of ${sanitize(createdAt)} extracted to ${outputName(to)}`)
+  const what = createdAt === undefined ? summaryOf(selected) : `${countOf(written)} of ${sanitize(createdAt)}`
+  createScreen(output, options).note(`${what} extracted to ${outputName(to)}`)
+}
+
+function hasWriteAheadLog(database: string): boolean {
+  return (statSync(`${realpathSync(database)}-wal`, { throwIfNoEntry: false })?.size ?? 0) > 0
 }
 
 function isSameFile(a: string, b: string): boolean {
@@ -187,7 +209,7 @@ async function prepare({ options, signal, logger }: Run<RestoreFlags>, { files }
   for (const { path: from, saved } of files) {
     const { prepareRestore } = await loadRestoring()
     const path = scratch.newPath()
-    const { bytes, warnings } = await prepareRestore(from as string, path, { signal, isCopy: from !== options.file }).catch(
+    const { bytes, warnings, hasOwnMachine } = await prepareRestore(from as string, path, { signal, isCopy: from !== options.file }).catch(
       (cause: Error) => {
         signal.throwIfAborted()
         if (!MosaikError.is(cause, 'ERR_INVALID_DATUM')) throw scratchFailure(cause)
@@ -199,7 +221,7 @@ async function prepare({ options, signal, logger }: Run<RestoreFlags>, { files }
       },
     )
     for (const warning of warnings) logger.warn('%s', sanitize(warning))
-    prepared.push({ path, bytes, saved })
+    prepared.push({ path, bytes, saved, hasOwnMachine })
   }
   return prepared
 }

@@ -28,6 +28,14 @@ function ledger() {
   }
 }
 
+const notes = () =>
+  sqliteMachine({
+    name: 'notes',
+    setup: (db) => db.exec('CREATE TABLE t (v)'),
+    apply: (db) => db.exec('INSERT INTO t VALUES (1)'),
+    query: (db) => db.prepare('SELECT v FROM t').get().v,
+  })
+
 async function startShop(options = {}) {
   const directory = temporary()
   const bootstrap = []
@@ -151,18 +159,70 @@ it('leaves out a namesake that only a client has open, unless a key is left that
   openSql(await node('web', { client: true, dataDir: undefined, replicas: undefined }), { key: groupKey('mistyped') })
   const command = ['backup', path('shop.gz'), ...KEY, '--group-secret', 'ledger key']
   expect(await mosaik(command)).toHaveLength(3)
+  expect(await mosaik([...command, '--only', 'sql'])).toMatchObject([{ name: 'sql' }])
   await expect(mosaik([...command, '--group-secret', 'mistyped'])).rejects.toMatchObject({ code: 'ERR_INCOMPLETE' })
+})
+
+it('keeps the good file if a namesake with the same key has failed', async () => {
+  const { network, node, mosaik, path } = await startShop()
+  const key = groupKey('sesame')
+  const failing = network.groups.join({ key, machine: { ...ledger(), version: 1, apply: (by) => by.cents.toFixed() } })
+  await failing.execute({ cents: 1 })
+  await (await node('second')).groups.join({ key, machine: { ...ledger(), version: 2 } }).execute(1)
+  const command = ['backup', path('ledgers.gz'), '--only', 'ledger', ...KEY]
+  expect(await mosaik(command)).toHaveLength(2)
+  const good = readFileSync(path('ledgers.gz'))
+  await expect(failing.execute({})).rejects.toThrow()
+  await expect(mosaik(command)).rejects.toThrow(/incomplete.*\n.*group ledger: .*has failed on/)
+  expect(readFileSync(path('ledgers.gz'))).toEqual(good)
+})
+
+it('extracts all that --exclude leaves, or nothing', async () => {
+  const { network, mosaik, path } = await startShop()
+  await network.groups.join({ key: groupKey('sesame'), machine: notes() }).execute(0)
+  await mosaik(['backup', path('all.gz'), ...KEY])
+  const command = ['restore', path('all.gz'), '--exclude', 'sql', '--extract', path('rest.gz')]
+  await expect(mosaik(command)).rejects.toThrow(/group notes .* or --exclude each/)
+  expect(existsSync(path('rest.gz'))).toBe(false)
+  await mosaik([...command, '--exclude', 'notes'])
+  expect(await mosaik(['restore', path('rest.gz'), '--check'])).toMatchObject([{ name: 'prices' }])
+})
+
+it("loads a sqliteMachine's file into openSql only if --only names the target", async () => {
+  const { network, sql, orders, damage, mosaik, path } = await startShop()
+  await network.groups.join({ key: groupKey('sesame'), machine: notes() }).execute(0)
+  for (const name of ['notes', 'sql']) await mosaik(['backup', path(`${name}.db`), '--only', name, ...KEY])
+  await damage()
+  await mosaik(['restore', path('sql.db'), '--replace', ...KEY])
+  const command = ['restore', path('notes.db'), '--replace', ...KEY]
+  await expect(mosaik(command)).rejects.toThrow(/nothing was changed.*from a sqliteMachine.*give --only sql/)
+  await expect(mosaik([...command, '--only', 'notes'])).rejects.toThrow('nothing was changed')
+  expect(await orders()).toEqual(['hat'])
+  await mosaik([...command, '--only', 'sql'])
+  expect((await sql.execute('SELECT v FROM t')).rows[0].v).toBe(1)
+})
+
+it('keeps the list of what is missing in an extracted backup', async () => {
+  const { mosaik, warnings, path } = await startShop()
+  await expect(mosaik(['backup', path('shop.gz')])).rejects.toThrow('incomplete')
+  await mosaik(['restore', path('shop.gz'), '--only', 'prices', '--extract', path('part.gz')])
+  warnings.length = 0
+  await mosaik(['restore', path('part.gz'), '--check'])
+  expect(warnings).toEqual([expect.stringContaining('the backup lacks group sql')])
+})
+
+it('takes the steps of a restore into a new group also with a backup of SQLite alone', async () => {
+  const { orders, damage, mosaik, path } = await startShop()
+  await mosaik(['backup', path('shop.gz'), '--only', 'sql', ...KEY])
+  await mosaik(['restore', path('shop.gz'), '--extract', path('shop.db')])
+  expect(ordersIn(path('shop.db'))).toEqual(['hat'])
+  await damage()
+  for (const key of [KEY, []]) expect(await mosaik(['restore', path('shop.gz'), '--replace', '--exclude', 'sql', ...key])).toEqual([])
+  expect(await orders()).toEqual([])
 })
 
 it('changes nothing if the file has a group with its own machine, and names steps that work', async () => {
   const { network, node, prices, orders, damage, mosaik, path } = await startShop()
-  const notes = () =>
-    sqliteMachine({
-      name: 'notes',
-      setup: (db) => db.exec('CREATE TABLE t (v)'),
-      apply: (db) => db.exec('INSERT INTO t VALUES (1)'),
-      query: (db) => db.prepare('SELECT v FROM t').get().v,
-    })
   await network.groups.join({ key: groupKey('sesame'), machine: ledger() }).execute(500)
   await network.groups.join({ key: groupKey('sesame'), machine: notes() }).execute(0)
   const file = path('all.gz')
@@ -200,6 +260,7 @@ it('restores a plain file of another program: open with a write-ahead log, or co
   db.exec("PRAGMA journal_mode = WAL; INSERT INTO orders VALUES ('scarf')")
   await mosaik(['restore', path('other.db'), '--replace', ...KEY])
   expect(await orders()).toEqual(['cap', 'scarf'])
+  await expect(mosaik(['restore', path('other.db'), '--extract', path('copy.db')])).rejects.toThrow('would lack its -wal file')
   await mosaik(['restore', path('other.db.gz'), '--replace', ...KEY])
   expect(await orders()).toEqual(['cap'])
   writeFileSync(path('cut.db'), readFileSync(path('other.db')).subarray(0, 5_000))

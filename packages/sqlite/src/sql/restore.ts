@@ -6,7 +6,7 @@ import { DatabaseFile, hasWriters } from '../driver/database-file.ts'
 import { correctQuotesOnce } from '../driver/double-quotes.ts'
 import { fileBytes, readAt } from '../driver/files.ts'
 import { deferKeys } from '../driver/foreign-keys.ts'
-import { copyBackup, noteOfBackup, unusable } from '../driver/restore.ts'
+import { copyBackup, isOfOwnMachine, noteOfBackup, unusable } from '../driver/restore.ts'
 import { localFailure, sqlite } from '../driver/runtime.ts'
 import { sealCopy } from '../driver/seal.ts'
 import { NO_PARTS, withPart } from '../driver/staged-file.ts'
@@ -44,20 +44,29 @@ export interface PrepareOptions {
   readonly mustBlock?: boolean
 }
 
+export interface PreparedCopy {
+  readonly bytes: number
+  /** The warnings about corrected schema texts. */
+  readonly warnings: readonly string[]
+  /** Whether the original is recognizably the state of a `sqliteMachine`. */
+  readonly hasOwnMachine: boolean
+}
+
 /**
- * Copies a database, and gives the copy all that a group's file has at level 6. Returns its size, and warnings about corrected
- * schema texts. Rejects with `ERR_INVALID_DATUM` if the file is unusable.
+ * Copies a database, and gives the copy all that a group's file has at level 6.
+ * Rejects with `ERR_INVALID_DATUM` if the file is unusable.
  */
-export async function prepareRestore(from: string, to: string, options: PrepareOptions): Promise<{ bytes: number; warnings: string[] }> {
+export async function prepareRestore(from: string, to: string, options: PrepareOptions): Promise<PreparedCopy> {
   const { signal, isCopy = false, mustBlock = false } = options
   noteOfBackup(from)
   try {
+    const hasOwnMachine = isOfOwnMachine(from)
     await copyBackup(from, to, signal)
     if (isCopy) rmSync(from)
     const warnings = raiseToLevel(to)
     await sealCopy(to, { signal, mustBlock })
     new DatabaseFile(to).close()
-    return { bytes: fileBytes(to), warnings }
+    return { bytes: fileBytes(to), warnings, hasOwnMachine }
   } catch (cause) {
     signal.throwIfAborted()
     const failure = localFailure(cause, to) ?? (cause as Error)

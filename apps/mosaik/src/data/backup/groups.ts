@@ -76,16 +76,21 @@ export async function selectedByKey(
   const keys = new Map<OwnGroup, KeyTrial>()
   for (const group of groups) if (hasNamesake(group, groups)) keys.set(group, await tryKeys(client, group, options))
   const fitting = groups.filter((each) => typeof keys.get(each) === 'object')
-  // A key that fits none of the others may be that of a group without a member that could say so.
-  if (keys.values().some((trial) => trial === 'unknown'))
-    for (const group of all) if (!keys.has(group)) keys.set(group, await tryKeys(client, group, options))
+  // No member can say which key such a group has, so a key that fits none of the others may be its own.
+  const unserved = groups.filter((each) => keys.get(each) === 'unknown' && hasOnlyClients(each.state))
+  if (unserved.length > 0) for (const group of all) if (!keys.has(group)) keys.set(group, await tryKeys(client, group, options))
   const used = new Set(keys.values().flatMap((trial) => (typeof trial === 'object' ? [trial.secret] : [])))
   const hasSpareKey = groupSecrets.some((secret) => !used.has(secret))
   const isOther = (group: OwnGroup): boolean =>
-    hasNamesake(group, fitting) && (keys.get(group) === 'refused' || (keys.get(group) === 'unknown' && !hasSpareKey))
+    hasNamesake(group, fitting) && (keys.get(group) === 'refused' || (unserved.includes(group) && !hasSpareKey))
   for (const each of groups.filter(isOther))
     onLeftOut?.(`${collectionTitle(each)} (${each.group.slice(0, 10)})`, 'the key selects another group of that name')
   return groups.filter((each) => !isOther(each))
+}
+
+/** A member that has failed or does not respond may have data, under the same key as a namesake with another machine or version. */
+function hasOnlyClients({ holders, members }: GroupState): boolean {
+  return members.length === 0 && holders.length > 0 && holders.every(({ role }) => role === 'client')
 }
 
 type KeyTrial = { readonly secret: string } | 'refused' | 'unknown'

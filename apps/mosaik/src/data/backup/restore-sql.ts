@@ -23,6 +23,8 @@ export interface PreparedDatabase {
   readonly bytes: number
   /** Undefined for a plain SQLite file. */
   readonly saved: SavedFile | undefined
+  /** Whether the file is recognizably the state of a `sqliteMachine`. */
+  readonly hasOwnMachine: boolean
 }
 
 export interface SqlRestoreOptions extends CollectionFilter {
@@ -76,6 +78,10 @@ export class SqlRestores implements AsyncDisposable {
       const title = sqlTitle(state)
       if (this.#steps.some((step) => step.state === state))
         throw refused(`two databases of the file would go into the ${title}; choose one with --only`)
+      if (file.saved === undefined && file.hasOwnMachine && this.#options.only.length === 0)
+        throw refused(
+          `the file was saved from a sqliteMachine, and not from openSql. To restore that group, ${OWN_MACHINE_STEPS}. To load the file into the ${title} instead, give --only ${sanitize(state.name ?? state.id.slice(0, 10))}`,
+        )
       assertServes(state)
       const restore = this.#resources.use(restoreInto(sql))
       const onBusy = (): void =>
