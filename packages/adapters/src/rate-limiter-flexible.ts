@@ -91,7 +91,7 @@ export class RateLimiterMosaik extends StoreAbstract {
   }
 
   protected _getRateLimiterRes(_key: string, changed: number, hits: Hits): RateLimiterRes {
-    const { count, ttl = -1 } = withMargin(hits, this.points)
+    const { count, ttl = -1 } = withMargin(hits, this.points, Math.max(1, changed))
     return new flexible.RateLimiterRes(Math.max(this.points - count, 0), ttl, count, count === changed)
   }
 }

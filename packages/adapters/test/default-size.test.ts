@@ -1,10 +1,11 @@
 // @module-tag slow
 import { defineMap } from '@mosaik/node'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { keyvStore } from '../src/keyv.ts'
 import { fastifyRateLimitStore, rateLimitStore } from '../src/rate-limit.ts'
 import { RateLimiterMosaik } from '../src/rate-limiter-flexible.ts'
 import { sessionStore } from '../src/session.ts'
+import { StoreRoom } from '../src/shared/store-room.ts'
 import { UnsharedCounts } from '../src/shared/unshared-counts.ts'
 import { unstorageDriver } from '../src/unstorage.ts'
 import { onService } from './service.ts'
@@ -44,7 +45,40 @@ describe.each([
       await sessionStore(db).set('kim', { cart: PAGE.repeat(20) })
     })(),
   )
+
+  it.each([
+    ['clear', (driver) => driver.clear(''), 1],
+    ['clear', (driver) => driver.clear(''), 600],
+    ['removeItem', (driver) => driver.removeItem('0'), 1],
+  ])('has the room that an unawaited %s makes (%#)', (_, remove, count) =>
+    on(role, async (db) => {
+      const driver = unstorageDriver(db, options)
+      for (const n of numbers(25)) await driver.setItem(`${n}`, PAGE)
+      await expect(driver.setItem('new', PAGE)).rejects.toMatchObject(FULL)
+      const items = numbers(count).map((n) => ({ key: `new ${n}`, value: n === 0 ? PAGE : '' }))
+      await Promise.all([remove(driver), driver.setItems(items)])
+      expect(await driver.getKeys('new')).toHaveLength(count)
+    })(),
+  )
 })
+
+it(
+  'a client without a copy leaves room for sessions if its replica omits the size of the Map, as release 0.13 does',
+  on('client', async (db) => {
+    const { get } = Object.getOwnPropertyDescriptor(StoreRoom.prototype, 'value')
+    const spy = vi.spyOn(StoreRoom.prototype, 'value', 'get').mockImplementation(function () {
+      const room = get.call(this)
+      return room && { ...room, own: undefined }
+    })
+    onTestFinished(() => spy.mockRestore())
+    const driver = unstorageDriver(db, { reads: 'strong' })
+    const outcomes = []
+    for (const n of numbers(120)) outcomes.push(await driver.setItem(`${n}`, PAGE).catch(Object))
+    expect([outcomes[24], outcomes.at(-1)]).toMatchObject([undefined, FULL])
+    expect(await driver.getKeys('')).toHaveLength(outcomes.filter((outcome) => outcome === undefined).length)
+    await sessionStore(db).set('kim', { cart: PAGE.repeat(10) })
+  }),
+)
 
 it(
   'bursts of several clients leave room for sessions',
@@ -119,6 +153,25 @@ describe.each(['replica', 'client'])('a full rate limit on a %s', (role) => {
       await hits('bob', 1)
       expect(await rateLimitStore(db).get('bob')).toMatchObject({ totalHits: 1 })
     })(),
+  )
+
+  it(
+    'obeys a block that another pod stores later, but keeps its own count if that is higher',
+    on(role, async (db, { nodes, pass }) => {
+      const others = rateLimitStore(db)
+      await flood(others)
+      const create = (storeClient) => new RateLimiterMosaik({ storeClient, points: 3, duration: 900, keyPrefix: 'a long prefix' })
+      const [here, there] = [create(db), create(nodes[0].database('app'))]
+      await Promise.all([here.consume('bob', 2), here.consume('eve', 3)])
+      expect([await there.get('bob'), await there.get('eve')]).toEqual([null, null])
+      await others.resetAll()
+      await Promise.all([there.block('bob', 3_600), there.consume('eve')])
+      await pass(1_000)
+      const blocked = { remainingPoints: 0, msBeforeNext: expect.closeTo(3_600_000, -4) }
+      expect(await here.get('bob')).toMatchObject(blocked)
+      await expect(here.consume('bob')).rejects.toMatchObject(blocked)
+      await expect(here.consume('eve')).rejects.toMatchObject({ consumedPoints: 4 })
+    }),
   )
 
   it(

@@ -20,24 +20,25 @@ const fastify = (settings) => (db) => {
   return (key) =>
     new Promise((resolve) => store.incr(key, (_, { current, ttl }) => resolve({ isAdmitted: current <= 1, ms: ttl }), WINDOW_MS, 1))
 }
-const flexible = (options) => (db) => {
+const flexible = (options, cost) => (db) => {
   const limiter = new RateLimiterMosaik({ storeClient: db, points: 1, duration: WINDOW_MS / 1_000, ...options })
   const outcome = (isAdmitted) => (result) => ({ isAdmitted, ms: result.msBeforeNext })
-  return (key) => limiter.consume(key).then(outcome(true), outcome(false))
+  return (key) => limiter.consume(key, cost).then(outcome(true), outcome(false))
 }
 
 describe.each(['replica', 'client'])('on a %s, a caller that waits as told is admitted', (role) => {
   it.each([
-    ['Express', express(), 0],
-    ['Express with batches', express({ batch: 20 }), 0],
-    ['Express with a handler', express({}, { handler() {} }), 0],
-    ['Express with a function as its limit', express({}, { limit: () => 1 }), 50],
-    ['Fastify', fastify({}), 0],
-    ['Fastify with a ban', fastify({ ban: 3 }), 0],
-    ['Fastify with continueExceeding', fastify({ continueExceeding: true }), 0],
-    ['rate-limiter-flexible', flexible(), 0],
-    ['rate-limiter-flexible with a block', flexible({ blockDuration: 2 }), 0],
-  ])('by %s', (_, create, marginOfAdmitted) =>
+    ['Express', express()],
+    ['Express with batches', express({ batch: 20 })],
+    ['Express with a handler', express({}, { handler() {} })],
+    ['Express with a function as its limit', express({}, { limit: () => 1 })],
+    ['Fastify', fastify({})],
+    ['Fastify with a ban', fastify({ ban: 3 })],
+    ['Fastify with continueExceeding', fastify({ continueExceeding: true })],
+    ['rate-limiter-flexible', flexible()],
+    ['rate-limiter-flexible with a cost', flexible({ points: 3 }, 2)],
+    ['rate-limiter-flexible with a block', flexible({ blockDuration: 2 })],
+  ])('by %s', (_, create) =>
     onService({ replicas: 3 }, async ({ nodes, start, pass }) => {
       const node = role === 'client' ? await start({ client: true }) : nodes[2]
       const request = create(node.database('app'))
@@ -48,9 +49,20 @@ describe.each(['replica', 'client'])('on a %s, a caller that waits as told is ad
         const first = await request(`${n}`)
         const second = await request(`${n}`)
         await pass(second.ms)
-        return [first.ms <= WINDOW_MS + marginOfAdmitted, second.isAdmitted, (await request(`${n}`)).isAdmitted]
+        const third = await request(`${n}`)
+        await pass(third.ms)
+        return [first.ms <= WINDOW_MS + 50, second.isAdmitted, third.isAdmitted, (await request(`${n}`)).isAdmitted]
       })
-      expect(await Promise.all(callers)).toEqual(Array(40).fill([true, false, true]))
+      expect(await Promise.all(callers)).toEqual(Array(40).fill([true, false, true, true]))
     })(),
   )
 })
+
+it(
+  'a response has no margin while the next request is within the limit',
+  onService({ replicas: 1 }, async ({ nodes }) => {
+    const db = nodes[0].database('app')
+    for (const create of [express({}, { limit: 2 }), flexible({ points: 2 })])
+      expect((await create(db)('ann')).ms).toBeLessThanOrEqual(WINDOW_MS)
+  }),
+)

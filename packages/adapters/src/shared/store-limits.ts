@@ -2,16 +2,13 @@ import type { MapWriter } from '@mosaik/collections'
 import { type Clock, type Logger, MosaikError } from '@mosaik/core'
 import { warnOnce } from '@mosaik/core/internal'
 import { type Access, type Addition, KeptSize } from './kept-size.ts'
-import { DEFAULT_MAX_BYTES, defaultSizeIn, type Limiter, ROOM_MS, StoreRoom } from './store-room.ts'
+import { DEFAULT_MAX_BYTES, defaultSizeIn, type Limiter, REFUSING_SHARE, ROOM_MS, StoreRoom } from './store-room.ts'
 
 /**
  * The key with which a store marks a Map whose entries must stay. As an entry, the mark reaches every process and outlasts
  * a restore. unstorage lists no key that ends in `$`, and Keyv none without a colon, so the stores of 0.6 overlook it too.
  */
 export const KEEP_MARK = 'mosaik-keeps-entries$'
-
-/** Share of the node's memory limit from which a cache that may not evict refuses new keys. */
-const REFUSING_SHARE = 3 / 4
 
 type AnyMap = MapWriter<string, unknown>
 type Limits = readonly [entries: number, bytes: number]
@@ -79,6 +76,23 @@ export class StoreLimits implements SizePolicy {
   }
 
   admit(addition: Addition): Promise<void> | undefined {
+    const { removals } = addition
+    if (removals === undefined) return this.#admitNow(addition)
+    // The earlier removals may make room. Only a write that would be refused waits for them.
+    const retry = async (error: unknown): Promise<void> => {
+      if (!MosaikError.is(error, 'ERR_FULL')) throw error
+      await removals
+      await this.#room.refresh()
+      await this.#admitNow(addition)
+    }
+    try {
+      return this.#admitNow(addition)?.catch(retry)
+    } catch (error) {
+      return retry(error)
+    }
+  }
+
+  #admitNow(addition: Addition): Promise<void> | undefined {
     if (!this.#isShared) return this.#keptSize?.admit(addition)
     void this.#room.fetch(ROOM_MS)
     return (this.#room.value?.usedShare ?? 0) < REFUSING_SHARE ? undefined : this.#refuseIfNew(addition.key)

@@ -175,6 +175,8 @@ export class StoreMap<V> implements StoreView<V> {
   #copy: MapReader<string, V> | undefined
   /** Number of unfinished writes that may add an entry. */
   #pending = 0
+  /** Resolves when the removals that have been made so far have ended. Undefined if they have. */
+  #removals: Promise<unknown> | undefined
   readonly #finished = (): void => void this.#pending--
 
   constructor(init: StoreMapInit<V>) {
@@ -329,22 +331,28 @@ export class StoreMap<V> implements StoreView<V> {
 
   async delete(key: string): Promise<void> {
     const stored = storedKey(key)
-    await this.#order.write(
-      stored,
-      removal(() => this.map.delete(stored, this.call)),
-    )
+    const write = removal(() => this.map.delete(stored, this.call))
+    await this.#noteRemoval(this.#order.write(stored, write))
   }
 
   /** Like `delete`, but resolves with whether the key existed. */
   async remove(key: string): Promise<boolean> {
     const stored = storedKey(key)
     const write = removal(() => this.map.removeMany([stored], this.call))
-    return (await this.#order.write(stored, write)).result > 0
+    return (await this.#noteRemoval(this.#order.write(stored, write))).result > 0
   }
 
   async clear(prefix: string = ''): Promise<void> {
     const write = removal(() => (prefix === '' ? this.map.clear(this.call) : this.map.removeRange({ prefix }, this.call)))
-    await this.#order.writeWhere((key) => key.startsWith(prefix), write)
+    await this.#noteRemoval(this.#order.writeWhere((key) => key.startsWith(prefix), write))
+  }
+
+  #noteRemoval<R>(removed: Promise<R>): Promise<R> {
+    const removals: Promise<unknown> = Promise.allSettled([this.#removals, removed]).then(() => {
+      if (this.#removals === removals) this.#removals = undefined
+    })
+    this.#removals = removals
+    return removed
   }
 
   /** Runs `write` for each item, in order. It must set or delete the item's key, through the store that it gets. */
@@ -353,6 +361,7 @@ export class StoreMap<V> implements StoreView<V> {
     const keys = new Set(items.map((item) => storedKey(keyOf(item))))
     // The steps must not wait for the call that they belong to.
     const inner = new StoreMap({ ...this.#init, order: new CallOrder<V>() })
+    inner.#removals = this.#removals
     const send = async (): Promise<R[]> => {
       const results: R[] = []
       for (let at = 0; at < items.length; at += BULK) results.push(...(await inner.writeAll(items.slice(at, at + BULK), keyOf, write)))
@@ -370,7 +379,7 @@ export class StoreMap<V> implements StoreView<V> {
     left: (result: R) => KeyContent<V>,
   ): Promise<R> {
     const stored = storedKey(key)
-    const addition = { key: stored, value, hasTtl: ttl !== undefined, reserved: 0 }
+    const addition = { key: stored, value, hasTtl: ttl !== undefined, removals: this.#removals, reserved: 0 }
     const admit = (): Promise<void> | undefined => this.#size?.admit?.(addition)
     return this.#order.write(stored, { effect, admit, send: () => this.#sized(() => send(stored), addition), left })
   }

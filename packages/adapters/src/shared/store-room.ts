@@ -6,6 +6,8 @@ export const DEFAULT_MAX_BYTES: number = 32 * 2 ** 20
 const MIN_BYTES = 512
 /** Share of the node's memory limit below which all default limits together stay. */
 const POOL_SHARE = 1 / 2
+/** Share of the node's memory limit from which a store that may not evict, and cannot keep to a size, refuses to grow. */
+export const REFUSING_SHARE: number = 3 / 4
 /** Time after which a client's write asks the replica for its room again, ms. */
 export const ROOM_MS = 100
 
@@ -41,6 +43,12 @@ export class StoreRoom {
   /** Undefined on a client that has not received it yet. */
   get value(): Room | undefined {
     return this.#limiter.room(DEFAULT_MAX_BYTES) ?? this.#fetched
+  }
+
+  /** On a client, gets a room that is newer than this call. */
+  async refresh(): Promise<void> {
+    await this.#fetching
+    await this.fetch(0)
   }
 
   /** On a client, asks for the room unless it has done so within `ms`. After a failure, the last room stays. */

@@ -10,7 +10,7 @@ import {
   type StoreView,
   storedKey,
 } from './store-map.ts'
-import { UnsharedCounts } from './unshared-counts.ts'
+import { type UnsharedCount, UnsharedCounts } from './unshared-counts.ts'
 
 /** The default `name` is `rate-limits`. */
 export interface RateLimitOptions extends AdapterOptions {
@@ -47,9 +47,9 @@ const MAX_BATCH = 1_024
 /** Time by which a window may end late, ms. It starts and ends at a tick of the leader, and those are at least 25 ms apart. */
 export const LATE_MS = 50
 
-/** Adds `LATE_MS` to the reported time, unless the count is known to be within `limit`. A caller that waits as told is then admitted. */
-export function withMargin(hits: Hits, limit: number): Hits {
-  return hits.count <= limit || hits.ttl === undefined ? hits : { count: hits.count, ttl: hits.ttl + LATE_MS }
+/** Adds `LATE_MS` to the reported time, unless a further request of `cost` hits is known to be within `limit`. A caller that waits as told is then admitted. */
+export function withMargin(hits: Hits, limit: number, cost: number = 1): Hits {
+  return hits.count + cost <= limit || hits.ttl === undefined ? hits : { count: hits.count, ttl: hits.ttl + LATE_MS }
 }
 
 /** Returns a function that resolves with the windows once they can count. */
@@ -129,7 +129,7 @@ export class FixedWindows {
     // The next hit must be written behind this one, whatever the copy still says.
     if (this.#batch === 0 && by + unwritten < 0) this.#local.delete(key)
     if (typeof store.get(key) === 'string') await this.#convert(key)
-    if (this.#unshared.get(key) === undefined) {
+    if (this.#unsharedOf(key) === undefined) {
       try {
         const count = await store.increment(key, by + unwritten, ms > 0 ? ms : undefined)
         return { count, ttl: store.has(key) ? store.ttlOf(key) : 0 }
@@ -174,7 +174,7 @@ export class FixedWindows {
 
   /** Makes the key's window end after `ms`, and resolves with the time that it has left. */
   async expire(key: string, ms: number): Promise<number | undefined> {
-    const unshared = this.#unshared.get(key)
+    const unshared = this.#unsharedOf(key)
     if (unshared !== undefined) return this.#setUnshared(key, unshared.count, this.#endOf(ms)).ttl
     await this.store.expire(key, ms)
     return this.store.ttlOf(key)
@@ -210,9 +210,15 @@ export class FixedWindows {
     return { count, ttl: this.#leftUntil(endsAt) }
   }
 
+  /** Returns what this process has counted alone, unless another has since stored at least as much, as a block does. */
+  #unsharedOf(key: string, shared: StoreView<number> = this.store): UnsharedCount | undefined {
+    const unshared = this.#unshared.get(key)
+    return unshared !== undefined && unshared.count > (shared.get(key) ?? -Infinity) ? unshared : undefined
+  }
+
   /** Returns the view that has the key's window: `shared`, unless only this process counts the key. */
   #viewOf(key: string, shared: StoreView<number> = this.store): StoreView<number> {
-    const unshared = this.#unshared.get(key)
+    const unshared = this.#unsharedOf(key, shared)
     return unshared === undefined ? shared : { has: () => true, get: () => unshared.count, ttlOf: () => this.#leftUntil(unshared.endsAt) }
   }
 
