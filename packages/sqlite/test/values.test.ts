@@ -19,6 +19,13 @@ function catching(sql) {
   }
 }
 
+/** Opens a machine that has the triggers of level 6. */
+function risen(schema) {
+  const machine = opened(schema)
+  machine.levelHooks.useRowSum(true)
+  return machine
+}
+
 describe('the last id', () => {
   const SCHEMA = `CREATE TABLE t (v); CREATE TABLE counted (id INTEGER PRIMARY KEY AUTOINCREMENT, v UNIQUE);
     CREATE VIRTUAL TABLE search USING fts5 (v); CREATE VIRTUAL TABLE boxes USING rtree (id, low, high);
@@ -36,11 +43,66 @@ describe('the last id', () => {
     `INSERT INTO boxes VALUES (${LAST}, 1, 2)`,
     catching(`INSERT INTO search (rowid, v) VALUES (${LAST}, 'a'), (NULL, 'b')`),
   ])('is refused: %s', (work) => {
-    const machine = opened(SCHEMA)
-    expect(machine.run(work).message).toContain('last id')
-    expect(
-      machine.run(`INSERT INTO counted (v) VALUES (3); INSERT INTO search VALUES (''); INSERT INTO pairs VALUES (${LAST})`),
-    ).toBeUndefined()
+    for (const machine of [opened(SCHEMA), risen(SCHEMA)]) {
+      expect(machine.run(work).message).toContain('last id')
+      expect(
+        machine.run(`INSERT INTO counted (v) VALUES (3); INSERT INTO search VALUES (''); INSERT INTO pairs VALUES (${LAST})`),
+      ).toBeUndefined()
+    }
+  })
+
+  const KEYED = 'TABLE k (id INTEGER PRIMARY KEY, u UNIQUE)'
+  const COUNTED = 'TABLE k (id INTEGER PRIMARY KEY AUTOINCREMENT, u UNIQUE)'
+  const REFILL = `INSERT INTO k (u) VALUES ('new'); DELETE FROM k WHERE id = ${LAST}`
+  const CHILD = `CREATE TABLE child (id REFERENCES k ON UPDATE CASCADE); INSERT INTO child VALUES (1);
+    CREATE TRIGGER refill AFTER UPDATE ON child BEGIN ${REFILL}; SELECT RAISE(FAIL, 'stop'); END`
+  const REPLACE = `REPLACE INTO k (id, u) VALUES (${LAST}, 'a'), (NULL, 'a')`
+  const MOVE = `UPDATE k SET id = ${LAST}`
+  describe.each([KEYED, COUNTED])('that exists only within a statement on %s', (table) => {
+    it.each([
+      ['', REPLACE],
+      ['', `REPLACE INTO k VALUES (${LAST} - 1, 'a'), (NULL, 'b'), (NULL, 'b')`],
+      ['', `INSERT INTO k VALUES (${LAST}, 'a'), (NULL, 'b'), (5, 'a') ON CONFLICT (u) DO UPDATE SET id = 5`],
+      ['', `INSERT INTO k VALUES (${LAST}, 'old'), (NULL, 'b'), (5, 'old') ON CONFLICT (u) DO UPDATE SET id = excluded.id`],
+      [`CREATE TRIGGER refill AFTER INSERT ON k BEGIN ${REFILL}; END`, `INSERT INTO k VALUES (${LAST}, 'a')`],
+      [`CREATE TRIGGER refill AFTER UPDATE ON k BEGIN ${REFILL}; END`, MOVE],
+      [`CREATE TRIGGER refill AFTER UPDATE ON k BEGIN ${REFILL}; END`, `UPDATE k SET OID = ${LAST}`],
+      [CHILD, MOVE],
+    ])('is refused: %s %s', (schema, sql) => {
+      const machine = risen(`CREATE ${table}; INSERT INTO k VALUES (1, 'old'); ${schema}`)
+      expect(machine.run(sql)?.message).toContain('last id')
+      machine.run(catching(sql))
+      expect(machine.run(select("group_concat(id || ' ' || u) FROM k"))).toEqual(['1 old'])
+    })
+  })
+
+  it.each([
+    `CREATE TABLE k (id INTEGER PRIMARY KEY, u UNIQUE, rowid, oid, _rowid_); ${REPLACE}`,
+    `CREATE TABLE k (id TEXT PRIMARY KEY, u UNIQUE, _rowid_ AS (1)); REPLACE INTO k (rowid, u) VALUES (${LAST}, 'a'), (NULL, 'a')`,
+    `CREATE TEMP ${KEYED}; ${REPLACE}`,
+    `CREATE TEMP ${KEYED}; INSERT INTO k VALUES (1, 1); ALTER TABLE k ADD w; ${REPLACE}`,
+    `CREATE TEMP ${KEYED}; SAVEPOINT s; REPLACE INTO k VALUES (1, 1); ROLLBACK TO s; ${REPLACE}`,
+  ])('is refused in other tables too: %s', (sql) => {
+    const machine = risen(SCHEMA)
+    expect(machine.run(sql)?.message).toContain('last id')
+    expect(machine.run(`CREATE TEMP ${KEYED}; INSERT INTO k VALUES (${LAST} - 1, 1); DROP TABLE k`)).toBeUndefined()
+  })
+
+  it('is guarded in a temporary table without ending a read', () => {
+    const copy = (db) => {
+      db.exec('CREATE TEMP TABLE x (v)')
+      for (const { v } of db.prepare('SELECT v FROM t UNION ALL SELECT v FROM counted').iterate())
+        db.prepare('INSERT INTO x VALUES (?)').run(v)
+      return select('count(*) FROM x')(db)
+    }
+    expect(risen(SCHEMA).run(copy)).toEqual([2n])
+  })
+
+  it('that a table has already is not replaced by a random one', () => {
+    const machine = risen(`CREATE ${KEYED}`)
+    expect(machine.apply(`INSERT INTO k VALUES (${LAST}, 'a')`, OLD)).toBeUndefined()
+    expect(machine.run("REPLACE INTO k VALUES (NULL, 'a')")?.message).toContain('last id')
+    expect(machine.run("UPDATE k SET id = id, u = 'b'; DELETE FROM k; INSERT INTO k VALUES (NULL, 'a')")).toBeUndefined()
   })
 
   it('is accepted below the level, and from then on no id is picked at random', () => {

@@ -1,7 +1,7 @@
 /** The temporary triggers by which `ChangeDigest` follows the rows of a table. */
 import { crc32 } from 'node:zlib'
 import { quotedName } from '../logic/sql-text.ts'
-import { idGuards } from './last-id.ts'
+import { idGuards, type Trigger } from './last-id.ts'
 
 /** The columns of `_mosaik_rows` for values. A wider row is recorded in several parts. */
 export const SLOTS: readonly string[] = ['a', 'b', 'c', 'd', 'e', 'f']
@@ -10,18 +10,17 @@ export const MAX_COLUMNS = 990
 /** SQLite limits the depth of an expression, so a longer sum is split. */
 const MAX_TERMS = 50
 
-type Trigger = readonly [event: string, action: string]
-
 /**
  * Returns the triggers from level 6 on, which give a function the new and the old size of a row. Their body runs only on full volumes.
  * Each argument and each term costs time for every row, so the column that is the `rowid` has a constant size.
+ * `idGuard` is evaluated for each inserted row, and is never true.
  */
-export function countingTriggers(columns: readonly string[], rowid: string | undefined): Trigger[] {
+export function countingTriggers(columns: readonly string[], rowid: string | undefined, idGuard = '0'): Trigger[] {
   const added = rowSize('new', columns, rowid)
   const removed = rowSize('old', columns, rowid)
   const count = (call: string): string => `WHEN ${call} BEGIN UPDATE _mosaik_tally SET bytes = bytes + _mosaik_bytes() WHERE rowid = 1; END`
   return [
-    ['AFTER INSERT', count(`_mosaik_added(${added})`)],
+    ['AFTER INSERT', count(`${idGuard} OR _mosaik_added(${added})`)],
     ['AFTER UPDATE', count(`_mosaik_changed(${added}, ${removed})`)],
     ['AFTER DELETE', count(`_mosaik_removed(${removed})`)],
   ]
