@@ -125,6 +125,7 @@ it.each([
   await cluster.pass('61m')
   expect(cluster.members.map(({ group }) => group.level)).toEqual([5, 5, 5])
   expect(cluster.logged.filter((line) => line.includes('keeps the group at level 5') && reason.test(line))).toHaveLength(3)
+  expect(cluster.logged.filter((line) => /stays compatible with Mosaik.*unconverted/.test(line))).toHaveLength(3)
 
   await cluster.write(member, 'DROP TABLE IF EXISTS names; DROP INDEX IF EXISTS odd')
   await cluster.pass('5s')

@@ -70,7 +70,7 @@ it('the bit reaches no backup', async () => {
   const cluster = await flipped(3)
   const directory = temporary()
   const backUp = () => cluster.run(cluster.members[0].group.backup({ to: join(directory, 'backup.db') }))
-  await expect(backUp()).rejects.toThrow('has pages that this database has not written')
+  await expect(backUp()).rejects.toThrow(/this member's state is probably damaged.*has pages that this database has not written/)
   expect(readdirSync(directory)).toEqual([])
   await expectRepair(cluster)
   await backUp()

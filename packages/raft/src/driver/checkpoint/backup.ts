@@ -10,8 +10,12 @@ import type { DriverContext } from '../context.ts'
 import type { GuardedMachine } from '../machine/guarded-machine.ts'
 import type { InitialState } from '../state/backup.ts'
 import type { StateKeeper } from '../state/state-keeper.ts'
+import { isDamage } from './damage.ts'
 import { GuardedDisk } from './guarded-disk.ts'
 import { writeWhole } from './whole-file.ts'
+
+const DAMAGED =
+  "is not saved, because this member's state is probably damaged. The member now checks it; take the backup on another member. The copy has failed its check"
 
 /** The option `restore` of a machine on disk. */
 interface BackupFile {
@@ -33,6 +37,7 @@ export async function saveBackup(
     return { index: view.head.index, bytes }
   } catch (cause) {
     limits.signal?.throwIfAborted()
+    if (isDamage(cause)) throw storageError(`the backup ${to} ${DAMAGED}: ${thrownText(cause)}`, (cause as Error).cause ?? cause)
     throw MosaikError.is(cause) ? cause : storageError(`the backup ${to} cannot be written: ${thrownText(cause)}`, cause)
   } finally {
     view.close()
