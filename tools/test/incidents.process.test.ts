@@ -160,6 +160,11 @@ const INCIDENTS: Readonly<Record<string, Incident>> = {
     memoryLimit: sized(2 ** 20, undefined),
     play: (shop, scrape) => shop.leaveRoom(100_000).then(() => scrape(6)),
   },
+  'the memory is full': {
+    fires: ['GroupFull replica shop', 'MemoryFilling replica shop'],
+    memoryLimit: 2 ** 20,
+    play: (shop, scrape) => shop.leaveRoom(-1_000).then(() => scrape(6)),
+  },
   "a replica's memory is faulty": {
     fires: ['MemberDiverged replica shop'],
     database: { retention: { entries: 16 } },
