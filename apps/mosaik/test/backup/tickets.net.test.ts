@@ -1,7 +1,6 @@
 import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { silentLogger } from '@mosaik/core'
 import { createNetwork, defineMap, groupKey } from '@mosaik/node'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createScene } from '../commands/scene.ts'
@@ -51,11 +50,9 @@ it('mosaik backup saves the groups whose keys it is given, and new groups start 
   const east = ann.groups.join({ key: groupKey('e'), name: 'east', machine: counter(), requireTicket })
   const west = ann.groups.join({ key: groupKey('w'), name: 'west', machine: counter() })
   await Promise.all([east.execute(3), west.execute(4), ann.database('open').writer(Orders).insert('a', 1)])
-  const leftOut = []
-  const logger = { ...silentLogger, warn: (_, titles) => leftOut.push(titles) }
-  expect(await mosaik(['backup', file], { logger })).toMatchObject([{ name: 'orders' }])
-  await mosaik(['backup', file, '--exclude', 'east'], { logger })
-  expect(leftOut).toEqual(['group east, group west', 'group west'])
+  await expect(mosaik(['backup', file])).rejects.toThrow(/^(?=[^]*east: the group has a key)(?=[^]*west: the group has a key)/)
+  await expect(mosaik(['backup', file, '--exclude', 'east'])).rejects.toThrow(/1 could not be saved.*\n {2}group west: /)
+  expect(await mosaik(['backup', file, '--exclude', 'east', '--exclude', 'west'])).toMatchObject([{ name: 'orders' }])
   await expect(mosaik(['backup', file, '--only', 'west'])).rejects.toThrow('give --group-secret')
   await expect(mosaik(['backup', file, '--group-secret', 'e'])).rejects.toThrow(/^(?=[^]*east: .*--setup)(?=[^]*west: .*another key)/)
   expect(await mosaik(['backup', file, '--group-secret', 'w', '--group-secret', 'e', ...SETUP])).toHaveLength(3)
