@@ -21,7 +21,7 @@ it('draws plans that cover every fault and option', () => {
   const plans = Array.from({ length: 200 }, (_, seed) => drawNetworkPlan(String(seed)))
   expect(new Set(plans.flatMap(({ faults }) => faults))).toEqual(new Set(NETWORK_FAULT_NAMES))
   const producers = plans.flatMap(({ nodes }) => nodes.flatMap((node) => node.producers))
-  expect(new Set(producers.map(({ lagging }) => lagging))).toEqual(new Set(['disconnect', 'drop', 'wait']))
+  expect(new Set(producers.map(({ lagging }) => lagging))).toEqual(new Set(['backpressure', 'disconnect', 'drop', 'wait']))
   expect(Math.max(...plans.map(({ nodes }) => nodes.length))).toBeGreaterThan(MAX_NODES - 3)
   expect(plans.some(({ nodes }) => nodes.some(({ network }) => network === 'other'))).toBe(true)
 })

@@ -132,6 +132,7 @@ it('keeps the good file without the key, with a wrong one, and once a group has 
     incomplete(/group sql: .* another key/),
   )
   await expect(failing.execute({})).rejects.toThrow()
+  await expect.poll(() => network.groups.failures(), { timeout: 20_000 }).toHaveLength(1)
   await expect(mosaik(['backup', file, ...KEY])).rejects.toMatchObject(incomplete(/group ledger: .*has failed on/))
   expect(readFileSync(file)).toEqual(good)
   expect(await mosaik(['restore', `${file}.incomplete`, '--check'])).toMatchObject([{ name: 'prices' }, { name: 'sql' }])
@@ -173,6 +174,7 @@ it('keeps the good file if a namesake with the same key has failed', async () =>
   expect(await mosaik(command)).toHaveLength(2)
   const good = readFileSync(path('ledgers.gz'))
   await expect(failing.execute({})).rejects.toThrow()
+  await expect.poll(() => network.groups.failures(), { timeout: 20_000 }).toHaveLength(1)
   await expect(mosaik(command)).rejects.toThrow(/incomplete.*\n.*group ledger: .*has failed on/)
   expect(readFileSync(path('ledgers.gz'))).toEqual(good)
 })

@@ -6,6 +6,7 @@ import { startOn } from './early/stores.ts'
 import { levelOne } from './level-one.ts'
 import { current, heldBack, type Join, type Place } from './mixed.ts'
 import { play, running, type Upgrade } from './upgrade.ts'
+import { withJoin } from './with-join.ts'
 
 const isNew = (line: unknown): boolean => String(line).startsWith('new')
 
@@ -15,8 +16,7 @@ const join: Join<Lines> = (program, groups, storage, reads) => {
     Object.assign(options.machine, { levelOf: ({ args }) => (args.some(isNew) ? 2 : 0) })
     return groups.join(options)
   }
-  const wrapped = new Proxy(groups, { get: (target, name) => (name === 'join' ? gated : (Reflect.get(target, name) as unknown)) })
-  return KINDS.Vec(program, wrapped, storage, reads)
+  return KINDS.Vec(program, withJoin(groups, gated), storage, reads)
 }
 
 const outcomeOf = (place: Place<Lines>, line: string): Promise<string> =>
