@@ -35,7 +35,7 @@ export function conditionOfClient(client: GroupClient): GroupCondition {
   return client.leader === undefined ? { state: 'waiting', reason: client.missing() } : SERVING
 }
 
-/** A handle may outlive its node, which is no failure. */
+/** A handle may outlive its node, which is not a failure. */
 function endedWith(error: Error): GroupCondition {
   return { state: MosaikError.is(error, 'ERR_CLOSED') ? 'waiting' : 'failed', reason: error.message, error, hasEnded: true }
 }

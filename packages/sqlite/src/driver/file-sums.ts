@@ -88,7 +88,7 @@ export class FileSums {
     if (this.#sums?.basis === undefined) return
     const { rows, pages, basis } = this.#sums
     const change = withFile(`${this.#path}-wal`, 'r', (wal) => this.#changeSince(basis, wal))
-    // Another program has copied the commit after a crash. The row sum then differs once, and the page sum begins anew.
+    // Another program has copied the commit after a crash. The row sum then differs once, and the page sum is computed again.
     if (change === undefined) return this.#store({ rows })
     this.#store({ rows: (rows + change.rows) | 0, pages: pages === undefined ? undefined : (pages + change.pages) | 0 })
     this.#drift = (this.#drift + change.pages) | 0

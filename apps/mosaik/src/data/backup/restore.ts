@@ -47,7 +47,7 @@ export interface RestoreOptions extends TargetOptions, AgeOptions {
   readonly onAge?: (ms: number) => void
   /** `expired` is the number of saved entries that were left out. */
   readonly onRestored: (saved: SavedCollection, result: RestoreResult, expired: number) => void
-  /** What is restored ahead of the collections. It is prepared once they have been checked, and replaced while their workers are held. */
+  /** The data that is restored before the collections. It is prepared once they have been checked, and replaced while their workers are held. */
   readonly first?: { prepare(signal: AbortSignal): Promise<void>; replace(signal: AbortSignal): Promise<void> }
 }
 
@@ -398,7 +398,7 @@ function hasEncodedPriorities({ kind, current, wanted }: Replacement): boolean {
 /** The restore of one collection. */
 interface Step {
   readonly inFile: SavedCollection
-  /** What was left of it when the restore began. */
+  /** The part of `inFile` that had not expired when the restore began. */
   readonly saved: SavedCollection
   readonly target: CollectionState
   /** An estimate of the memory that the step frees, in bytes. It is negative if the collection grows. */
