@@ -72,9 +72,18 @@ export function canQuiesce(s: State, heard: ReadonlyMap<PeerId, number>, ms: num
   return true
 }
 
-/** Whether a quiescent member has work that advances on ticks: storing its commit index, a divergence check, or negotiating a merge. */
+/** Whether a switch of the rules would wait for the end of `memberGrace`. See `rulesObstacle`. */
+function awaitsGrace({ departed, leading, options, uptime }: State): boolean {
+  if (departed.size > 0) return true
+  return leading !== undefined && (options.rulesVersion ?? 0) > 0 && uptime < options.timing.memberGrace
+}
+
+/**
+ * Whether a quiescent member has work that advances on ticks: storing its commit index, a divergence check, the wait before a switch
+ * of the rules, or negotiating a merge.
+ */
 export function needsTicks(s: State): boolean {
-  if (s.out.owesCommit || s.divergenceCheck !== undefined) return true
+  if (s.out.owesCommit || s.divergenceCheck !== undefined || awaitsGrace(s)) return true
   return s.merge.heard.size > 0 || s.peers.values().some((peer) => isOfOtherLineage(s, peer))
 }
 

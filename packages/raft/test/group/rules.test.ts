@@ -182,3 +182,25 @@ it('the state machine suite applies commands under each version of the rules', (
   runStateMachineCase(batches, () => ({ create, command: () => 'a' }), { histories: 1 })
   expect([...seen]).toEqual([undefined, 1, 2])
 })
+
+it.each(['has restarted', 'has lost an older member'])(
+  'an idle group that %s is upgraded as soon as memberGrace has passed',
+  { tags: ['slow'] },
+  async (how) => {
+    await using cluster = await simGroup({ machine: SECOND, seed: 9, storage: 'durable', consensus: {} })
+    const voters = [...cluster.members]
+    const older = await cluster.add({ machine: FIRST, preference: 'observer' })
+    await cluster.settled()
+    await cluster.pass('20s')
+    await cluster.leave(older)
+    if (how === 'has restarted') {
+      for (const voter of voters) cluster.crash(voter)
+      for (const voter of voters) await cluster.restart(voter)
+    }
+    const call = upgrading(voters[0])
+    await cluster.pass('14s')
+    expect(call.outcome).toBe('pending')
+    await cluster.pass('2500ms')
+    expect(call.outcome).toBe('done')
+  },
+)
