@@ -87,13 +87,16 @@ export type Effect =
    * It then joins the lineage `next`, if that is given.
    */
   | { readonly type: 'breach'; readonly reason: string; readonly next?: Lineage }
-  /** This member's log or state differs from the majority's, so it has to rejoin the group under a new member id, unless it `isReplay`. For `isAlone`, see `differsAlone`. A state that `isSound` is merged afterwards. */
+  /** This member's log or state differs from the majority's, so it has to rejoin the group under a new member id. */
   | {
       readonly type: 'diverged'
       readonly index: Index
       readonly peerId: PeerId
+      /** Set if a replay has made the state. The member then only warns. */
       readonly isReplay?: true
+      /** See `differsAlone`. */
       readonly isAlone?: boolean
+      /** Set if the state is merged afterwards. */
       readonly isSound?: true
     }
   /** A peer has reported another log hash at a committed index, for the first time on its bond. */

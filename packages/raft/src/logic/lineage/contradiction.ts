@@ -2,18 +2,14 @@
  * Handles a leader that contradicts this member's committed entries. Raft rules that out while every voter keeps what it has
  * acknowledged, but a majority of volumes that return from older copies elects such a leader.
  */
-import { deriveId } from '@mosaik/core'
 import type { Peer } from '../peer.ts'
-import { appendOwn } from '../replication/append.ts'
-import { becomeFollower } from '../role.ts'
 import type { SnapshotMeta } from '../snapshot/snapshot-meta.ts'
 import type { State } from '../state.ts'
 import type { Cursor, Index, Term } from '../types.ts'
 import { agreesAt, termAt } from './conflict.ts'
-import { adoptLineage } from './join.ts'
+import { giveUpLog, mustKeepLog } from './give-up.ts'
 import type { LineageContents } from './lineage.ts'
 import { owesContents } from './longer-lineage.ts'
-import { keepsCommands } from './origin.ts'
 import { contentsOf } from './summary.ts'
 
 /** Whether an entry cannot be in one log with this member's committed entries. Terms never fall, so pruned entries count too. */
@@ -47,19 +43,9 @@ export function firstMissingAt({ term }: State, { introduction, commitAtBond }: 
 
 /** Leaves a leader that contradicts the committed entry at `index`. This member rejoins, unless that could lose a command that it must keep. */
 export function leaveContradictingLeader(s: State, leader: Peer, index: Index): void {
-  const reason = `the leader of term ${s.term} has a conflicting entry at index ${index}, but this member has committed up to ${s.commit}`
-  if (mustKeepLog(s)) {
-    // The leader repeats its message, and its whole `hello` has arrived by then.
-    if (owesContents(leader)) return
-    if (!hasAllCommands(s, leader)) return standApart(s, reason)
-  }
-  s.halted = reason
-  s.out.emit({ type: 'breach', reason })
-}
-
-/** Whether this member's log may hold the last copy of commands that its group never drops. */
-export function mustKeepLog(s: State): boolean {
-  return s.options.durable && keepsCommands(s) && s.log.commandsUpTo(s.log.lastIndex) > 0
+  // The leader repeats its message, and its whole `hello` has arrived by then.
+  if (mustKeepLog(s) && owesContents(leader)) return
+  giveUpLog(s, { kind: 'contradicted', index, othersHaveCommands: hasAllCommands(s, leader) })
 }
 
 function hasAllCommands(s: State, { introduction, agreedIndex }: Peer): boolean {
@@ -69,14 +55,4 @@ function hasAllCommands(s: State, { introduction, agreedIndex }: Peer): boolean 
   // Restored voters can have repeated any earlier term too, except that of the founder.
   if (lastCommand > agreedIndex && termAt(s.log.termsUpTo(lastCommand), lastCommand) !== 1) return false
   return introduction.contents.commands >= commands && agreesAt(s, lastCommand, introduction, 'last')
-}
-
-/** Makes this member's log a lineage of its own, with the same voters. That is in conflict with the former one, also after a restart. */
-export function standApart(s: State, reason: string): void {
-  const { options, log } = s
-  const id = deriveId(options.groupId, `apart ${options.me.incarnation} ${s.term} ${log.hashAt(log.lastIndex)}`)
-  becomeFollower(s, s.term, undefined)
-  adoptLineage(s, { id })
-  appendOwn(s, { kind: 'founding', lineage: id, founder: options.me, configuration: log.configuration })
-  s.out.emit({ type: 'stood-apart', reason })
 }

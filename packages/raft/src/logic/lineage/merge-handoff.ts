@@ -7,6 +7,7 @@ import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
 import { bindingOf } from './binding.ts'
 import { mayLeaveFor } from './conflict.ts'
+import { giveUpLog } from './give-up.ts'
 import type { Lineage } from './lineage.ts'
 import { discardsCommands } from './origin.ts'
 import { needsRecovery } from './recovery-timing.ts'
@@ -132,15 +133,14 @@ export function ensureSnapshot(s: State): void {
  */
 export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
   const { ended } = s
-  const { line, terms, snapshot } = offer
+  const { line, snapshot } = offer
   if (ended === undefined) return onRejoinOffer(s, peer, offer)
   if (ended.isMoving || s.closing !== undefined || line.length === 0 || !isOfLiveLineage(s, peer)) return
   // The lineage has agreed to lose only against `ended.to`, and so against whatever continues or has absorbed that one.
   const isHeir = line.some(({ id }) => id === ended.to) || bindingOf(snapshot).took.includes(ended.to)
-  const other = (line.at(-1) as Lineage).id
-  if (!mayLeaveFor(s, other) || (!isHeir && outweighsOffer(s, peer, offer))) return setRefused(s, other, true)
-  ended.isMoving = true
-  s.out.emit({ type: 'need-successor', by: { line, terms }, snapshot })
+  const next = line.at(-1) as Lineage
+  ended.isMoving = (isHeir || !outweighsOffer(s, peer, offer)) && giveUpLog(s, { kind: 'offered', next, offer })
+  if (!ended.isMoving) setRefused(s, next.id, true)
 }
 
 /**

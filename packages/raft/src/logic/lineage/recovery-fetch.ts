@@ -9,6 +9,7 @@ import type { SnapshotMeta } from '../snapshot/snapshot-meta.ts'
 import type { State } from '../state.ts'
 import type { Cursor } from '../types.ts'
 import { snapshotContradicts } from './contradiction.ts'
+import { giveUpLog } from './give-up.ts'
 
 // This file copies log entries between members while their lineage has no leader. That is needed when the lineage has
 // lost its majority, and one of the remaining members is to continue it as a new (child) lineage. That member first
@@ -35,8 +36,8 @@ export function onFetch(s: State, peer: Peer, { previous }: EntriesRequest): voi
   const { log } = s
   const { peerId } = peer.id
   if (s.options.isVisitor === true && previous.index === 0) {
-    s.halted = 'the members have started again without their data, so this visitor discards its copy'
-    return s.out.emit({ type: 'breach', reason: s.halted })
+    giveUpLog(s, { kind: 'outdated-visitor' })
+    return
   }
   const common = log.termAt(previous.index) === previous.term ? previous : log.candidateFor(previous.index, previous.term)
   if (previous.index < log.base.index || common.term > previous.term) {
