@@ -97,7 +97,7 @@ export const FLEET_FAULTS: readonly Fault[] = [
   {
     name: 'strangers-overwrite-the-disks',
     file: 'raft/src/logic/lineage/disks.ts',
-    find: 'if (!prefersDisks(s) || former',
+    find: 'if (!prefersDisks(options) || former',
     replacement: 'if (true || former',
     invariant: 'writes-stay',
     seed: 312,

@@ -3,9 +3,10 @@ import type { PeerId } from '@mosaik/core'
 import type { State } from '../state.ts'
 import type { LineageId } from '../types.ts'
 import { describeLineage, isRefusedBy, peersIn, type OtherLineage } from './conflict.ts'
+import { forkPolicyOf } from './fork-policy.ts'
 import { isStandingApart } from './give-way.ts'
 import type { LineageContents } from './lineage.ts'
-import { hasGivenUp, isForced, keepsCommands } from './origin.ts'
+import { hasGivenUp, isForced } from './origin.ts'
 import { contentsOf } from './summary.ts'
 
 /** One lineage of a conflict, as far as this member is connected to it. */
@@ -46,7 +47,7 @@ export function explainConflict(s: Readonly<State>): string | undefined {
 }
 
 function lineagesInConflict(s: Readonly<State>): OtherLineage[] {
-  if (!keepsCommands(s)) return []
+  if (forkPolicyOf(s) !== 'keep') return []
   const apart = s.peers.values().filter((peer) => isStandingApart(s, peer))
   const ids = new Set(apart.map(({ introduction }) => introduction?.lineage as LineageId))
   // A lineage without a leader that does not refuse this one will join it.

@@ -11,9 +11,9 @@ import { becomeFollower } from '../role.ts'
 import type { State } from '../state.ts'
 import type { Index } from '../types.ts'
 import { mayLeaveFor } from './conflict.ts'
+import { carriesWrites, forkPolicyOf } from './fork-policy.ts'
 import { adoptLineage } from './join.ts'
 import type { Lineage } from './lineage.ts'
-import { discardsCommands, keepsCommands } from './origin.ts'
 import { recoveryQuorum } from './recovery-timing.ts'
 
 /**
@@ -90,7 +90,7 @@ export function giveUpLog(s: State, why: GiveUpCase): boolean {
 
 /** Whether this member's log may hold the last copy of commands that its group never drops. */
 export function mustKeepLog(s: State): boolean {
-  return s.options.durable && keepsCommands(s) && s.log.commandsUpTo(s.log.lastIndex) > 0
+  return s.options.durable && forkPolicyOf(s) === 'keep' && s.log.commandsUpTo(s.log.lastIndex) > 0
 }
 
 /** Whether a member with kept commands may rejoin without another lineage that has them. A case that is not listed may not. */
@@ -116,11 +116,11 @@ function effectOf(s: State, why: GiveUpCase, reason: string): Effect {
   if (why.kind === 'state-differs') return { ...diverged, index: why.index, ...(why.isAlone !== undefined && { isAlone: why.isAlone }) }
   if (why.kind === 'log-differs' && !why.othersHaveCommands) {
     // On disks, the others may have returned from older copies, so a collection brings its state back in a merge.
-    const isSound = s.options.durable && s.holdings?.mergesStates === true
+    const isSound = s.options.durable && forkPolicyOf(s) === 'merge'
     return { ...diverged, index: why.index, ...(isSound && { isSound }) }
   }
   // A member that takes its writes along may gather in any lineage.
-  const isBound = 'next' in why && (why.kind !== 'gathering' || discardsCommands(s))
+  const isBound = 'next' in why && (why.kind !== 'gathering' || !carriesWrites(forkPolicyOf(s)))
   return { type: 'breach', reason, ...(isBound && { next: why.next }) }
 }
 

@@ -8,27 +8,28 @@ import type { Peer } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { LineageId } from '../types.ts'
 import { describeLineage, isRefusedBy, mayLeaveFor } from './conflict.ts'
-import { discardsCommands, hasGivenUp, keepsCommands } from './origin.ts'
+import { carriesWrites, forkPolicyOf } from './fork-policy.ts'
+import { hasGivenUp } from './origin.ts'
 import { contentsOf, isContainedIn } from './summary.ts'
 
 function refusesThisLineage(s: Readonly<State>, peer: Peer): boolean {
   const { lineage, led, refuses } = peer.introduction ?? {}
   if (s.lineage === undefined || !isOfOtherLineage(s, peer)) return false
-  if (keepsCommands(s)) return isRefusedBy(s, lineage as LineageId)
+  if (forkPolicyOf(s) === 'keep') return isRefusedBy(s, lineage as LineageId)
   // This lineage is free to lose, so one that has a leader can absorb it in a merge.
   return led === false && refuses?.includes(s.lineage.id) === true
 }
 
 /**
- * Whether this lineage should end for that of `peer`. It does so if it loses no command by that. Unless it {@link keepsCommands}, it
+ * Whether this lineage should end for that of `peer`. It does so if it loses no command by that. Unless the policy is `keep`, it
  * also does so if a used recovery has given it up.
  */
 function mustGiveWay(s: Readonly<State>, peer: Peer): boolean {
   const other = peer.introduction?.contents
   const own = contentsOf(s)
-  if (other === undefined || own === undefined || !discardsCommands(s) || !mayLeaveFor(s, other.id)) return false
+  if (other === undefined || own === undefined || carriesWrites(forkPolicyOf(s)) || !mayLeaveFor(s, other.id)) return false
   // Each of two lineages with the same commands may hold an outdated refusal of the other. Only one of them may end.
-  if (keepsCommands(s)) return other.commands > own.commands || other.ancestors.includes(own.id)
+  if (forkPolicyOf(s) === 'keep') return other.commands > own.commands || other.ancestors.includes(own.id)
   return isContainedIn(own, other) || (hasGivenUp(other, own) && !hasGivenUp(own, other))
 }
 
@@ -40,7 +41,7 @@ export function lineageToGiveWayTo(s: State): LineageId | undefined {
 /** Whether `peer` stays in its lineage until an operator chooses a side. No member waits for it. */
 export function isStandingApart(s: Readonly<State>, peer: Peer): boolean {
   if (!isOfOtherLineage(s, peer)) return false
-  if (!keepsCommands(s)) return refusesThisLineage(s, peer) && !mustGiveWay(s, peer)
+  if (forkPolicyOf(s) !== 'keep') return refusesThisLineage(s, peer) && !mustGiveWay(s, peer)
   const other = describeLineage(s, peer.introduction?.lineage as LineageId)
   if (other === undefined) return false
   if (refusesThisLineage(s, peer)) return !other.members.some((member) => mustGiveWay(s, member))
@@ -55,7 +56,7 @@ const KEEPS_THE_LONER =
   'To keep the data of %s, stop the serving members, move their data directories away, and start them with existing (MOSAIK_EXISTING)'
 
 function whyApart(s: Readonly<State>): string {
-  return discardsCommands(s) ? 'which would win a merge but has no leader' : 'which has no past in common with the running one'
+  return carriesWrites(forkPolicyOf(s)) ? 'which has no past in common with the running one' : 'which would win a merge but has no leader'
 }
 
 function explainChoice(loner: string): string {
@@ -64,7 +65,7 @@ function explainChoice(loner: string): string {
 
 /** Says why this member joins no lineage that has a leader, if it refuses one. */
 export function explainRefusedLineage(s: Readonly<State>): string | undefined {
-  if (keepsCommands(s)) return undefined
+  if (forkPolicyOf(s) === 'keep') return undefined
   const serving: PeerId[] = []
   for (const [peerId, { introduction }] of s.peers) {
     if (introduction?.led === true && s.merge.refused.has(introduction.lineage as LineageId)) serving.push(peerId)
@@ -76,7 +77,7 @@ export function explainRefusedLineage(s: Readonly<State>): string | undefined {
 
 /** Says which members wait with other data beside this lineage, if any do. */
 export function explainMembersApart(s: Readonly<State>): string | undefined {
-  if (s.leader === undefined || s.ended !== undefined || keepsCommands(s)) return undefined
+  if (s.leader === undefined || s.ended !== undefined || forkPolicyOf(s) === 'keep') return undefined
   const peer = s.peers.values().find((each) => isStandingApart(s, each))
   if (peer === undefined) return undefined
   const commands = peer.introduction?.contents?.commands

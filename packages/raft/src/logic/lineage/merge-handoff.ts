@@ -7,9 +7,9 @@ import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
 import { bindingOf } from './binding.ts'
 import { mayLeaveFor } from './conflict.ts'
+import { carriesWrites, forkPolicyOf } from './fork-policy.ts'
 import { giveUpLog } from './give-up.ts'
 import type { Lineage } from './lineage.ts'
-import { discardsCommands } from './origin.ts'
 import { needsRecovery } from './recovery-timing.ts'
 import { setRefused } from './refusals.ts'
 import { onRejoinOffer, outweighsOffer } from './rejoin.ts'
@@ -90,7 +90,7 @@ export function onStateRequest(s: State, peer: Peer): void {
 function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   const isLed = s.leading !== undefined || (s.leader !== undefined && s.now - s.lastContactAt < s.options.timing.electionTimeout)
   if (!isLed || s.log.termAt(s.commit) !== s.term) return
-  const contents = discardsCommands(s) ? contentsOf(s) : writesOf(s)
+  const contents = carriesWrites(forkPolicyOf(s)) ? writesOf(s) : contentsOf(s)
   const outline = { line: s.log.binding.line, terms: s.log.termsUpTo(s.log.lastIndex) }
   s.out.send(peer.id.peerId, { type: 'state-offer', ...outline, snapshot, ...(contents && { contents }) }, 'log')
 }

@@ -7,7 +7,7 @@ import { sharedIndex } from './summary.ts'
  * - Both lineages can merge their states.
  * - The log of `a` still has all the commands that `b` lacks, so that they can be resubmitted to `b`.
  */
-function canHandOver(a: LineageSummary, b: LineageSummary): boolean {
+export function canHandOver(a: LineageSummary, b: LineageSummary): boolean {
   if (a.handover.mergesStates && b.handover.mergesStates) return true
   return a.handover.first <= 1 + sharedIndex({ ...a, forks: a.handover.forks }, { ...b, forks: b.handover.forks })
 }
@@ -40,6 +40,6 @@ export function outranks(a: LineageSummary, b: LineageSummary): boolean {
   return a.durable && !b.durable
 }
 
-function coversAncestorOf(a: LineageSummary, b: LineageSummary): boolean {
+export function coversAncestorOf(a: LineageSummary, b: LineageSummary): boolean {
   return b.ancestors.some((each) => each === a.id || a.took.includes(each))
 }

@@ -7,8 +7,8 @@ import type { Peer } from '../peer.ts'
 import { standingOf, type State } from '../state.ts'
 import type { Index, Term } from '../types.ts'
 import { explainConflict } from './conflict-report.ts'
+import { forkPolicyOf } from './fork-policy.ts'
 import { isStandingApart } from './give-way.ts'
-import { keepsCommands } from './origin.ts'
 import { peerAhead } from './recovery.ts'
 
 /**
@@ -89,7 +89,7 @@ export function advanceReadiness(before: Readiness, s: State, around: Surroundin
   const isSeatDue = awaitsSeat(s) && around.now - caughtUpAt < s.options.timing.memberGrace
   const isMerging = !wasReady && (awaited.size > 0 || unmet.length > 0 || around.isHandingOver || isSeatDue)
   if (isMerging) return { ...next, target, caughtUpAt, phase: 'merging' }
-  if (keepsCommands(s) && !s.merge.serves) return { ...next, target, caughtUpAt, phase: 'merging', awaitsService: true }
+  if (forkPolicyOf(s) === 'keep' && !s.merge.serves) return { ...next, target, caughtUpAt, phase: 'merging', awaitsService: true }
   return { ...next, target, phase: 'ready', wasReady: true, awaitsOutsiders: false }
 }
 

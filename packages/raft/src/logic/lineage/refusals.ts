@@ -3,7 +3,7 @@ import { isOfOtherLineage } from '../membership/reachability.ts'
 import type { State } from '../state.ts'
 import type { LineageId } from '../types.ts'
 import { mayLeaveFor, peersIn } from './conflict.ts'
-import { keepsCommands } from './origin.ts'
+import { forkPolicyOf } from './fork-policy.ts'
 import { MAX_KNOWN_LINEAGES } from './state.ts'
 
 /** Records whether this member refuses the lineage `other`, and tells its peers. */
@@ -17,7 +17,7 @@ export function setRefused(s: State, other: LineageId, isRefused: boolean): void
 
 /** In a group that keeps its commands, refuses each connected lineage that may lack one of this member's. */
 export function reviewConflicts(s: State): void {
-  if (!keepsCommands(s)) return
+  if (forkPolicyOf(s) !== 'keep') return
   // A peer's first `hello` lacks the contents. The whole one has `roundTrips`.
   const described = s.peers.values().filter((peer) => isOfOtherLineage(s, peer) && peer.introduction?.roundTrips !== undefined)
   for (const other of new Set(described.map(({ introduction }) => introduction?.lineage as LineageId)))
@@ -28,7 +28,7 @@ export function reviewConflicts(s: State): void {
 export function reviewRefusals(s: State): void {
   const isLed = s.leader !== undefined && s.ended === undefined
   for (const other of s.merge.refused) {
-    if (peersIn(s, other).length === 0 || (isLed && !keepsCommands(s))) setRefused(s, other, false)
+    if (peersIn(s, other).length === 0 || (isLed && forkPolicyOf(s) !== 'keep')) setRefused(s, other, false)
   }
   reviewConflicts(s)
 }
@@ -37,7 +37,7 @@ export function reviewRefusals(s: State): void {
 export function refreshContents(s: State, period: number): void {
   const { merge, log, commit, now } = s
   const { described } = merge
-  if (!keepsCommands(s) || (described?.last === log.lastIndex && described.commit === commit)) return
+  if (forkPolicyOf(s) !== 'keep' || (described?.last === log.lastIndex && described.commit === commit)) return
   if (described !== undefined && now - described.at < period) return
   merge.described = { last: log.lastIndex, commit, at: now }
   s.mustSendHello = true

@@ -3,12 +3,14 @@
  * no rule can tell which side is the old one. So a member without a leader stays apart from a lineage that is a *stranger* to its own.
  */
 import type { State } from '../state.ts'
+import { forkPolicyOf } from './fork-policy.ts'
 import type { LineageContents, LineageSummary } from './lineage.ts'
 import { contentsOf } from './summary.ts'
 
 /** Whether this is a collection's member on disk with `replicas`. */
-export function avoidsStrangers({ options, holdings }: Readonly<State>): boolean {
-  return holdings?.mergesStates === true && options.replicas !== undefined && options.durable && options.isVisitor !== true
+export function avoidsStrangers(s: Readonly<State>): boolean {
+  const { options } = s
+  return forkPolicyOf(s) === 'merge' && options.replicas !== undefined && options.durable && options.isVisitor !== true
 }
 
 /** Describes the log of a member that avoids strangers, and counts no writes if its state is blank. */
