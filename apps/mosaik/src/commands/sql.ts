@@ -12,7 +12,7 @@ import { type Format, FORMATS, writeLines } from '../data/files/export.ts'
 import { type InputFlags, readFailure, rulesOf } from '../data/files/input.ts'
 import { openRunningSql } from '../data/sql/open.ts'
 import { csvRows, jsonRows, tableRows } from '../data/sql/rows.ts'
-import { parseScript, scriptError, type ScriptStatement } from '../data/sql/script.ts'
+import { MAX_SCRIPT, parseScript, scriptError, type ScriptStatement, scriptTooLarge } from '../data/sql/script.ts'
 import { invalidOption } from '../errors.ts'
 import { createScreen, outputDrained } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
@@ -63,7 +63,7 @@ async function scriptOf(run: Run<SqlFlags>): Promise<string> {
   const { statement = process.stdin.isTTY ? '' : '-' } = run.options
   if (/^\S+\.sql$/i.test(statement)) throw invalidOption(`the argument is SQL, not a file; run: mosaik sql < ${statement}`)
   if (statement !== '-') return statement
-  return await readText('-', rulesOf(run)).catch((cause: unknown) => {
+  return await readText('-', { ...rulesOf(run), maxLine: MAX_SCRIPT }, scriptTooLarge).catch((cause: unknown) => {
     throw readFailure('-', cause, run.signal)
   })
 }

@@ -64,6 +64,10 @@ it.each([
   ['.mode csv\nSELECT 1', '".mode csv" is not SQL'],
 ])('refuses %j', (script, message) => expect(() => parseScript(script)).toThrow(message))
 
+it('refuses a script whose statements cannot fit into a call, before it splits them', () => {
+  expect(() => parseScript('END;'.repeat(500_000))).toThrow(/SQLITE_TOOBIG.*16 MiB.*--sql-restore/)
+})
+
 it('keeps values and names as text in terminals and spreadsheets', () => {
   const result = {
     columns: ['=a', 'b\x1b'],

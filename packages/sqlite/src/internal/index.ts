@@ -8,6 +8,7 @@ import type * as Restoring from '../sql/restore.ts'
 export { checkedTokens } from '../http/driver/tokens.ts'
 export { masked, scriptStepOf, splitStatements, statementKind } from '../logic/sql-text.ts'
 export { QUERY } from '../logic/traits.ts'
+export { exceedsCall } from '../sql/logic/call-size.ts'
 export { SQL_MACHINE_NAME } from '../sql/machine-name.ts'
 export type { SqlRestore } from '../sql/restore.ts'
 

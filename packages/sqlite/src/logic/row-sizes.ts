@@ -19,6 +19,27 @@ export function rowHeapBytes(row: object): number {
   return bytes
 }
 
+/** Returns the memory of a hash table of properties. */
+function tableBytes(entries: number): number {
+  let capacity = 4
+  while (capacity < entries + (entries >> 1)) capacity *= 2
+  return 56 + 24 * capacity
+}
+
+/**
+ * Returns the memory that a row of `openSql` takes beside its cells. V8 keeps the positions in a hash table, because they are not
+ * enumerable, and the names too if there are many. `copiesIntegers` is whether the integers become bigints or texts.
+ */
+export function rowObjectBytes(cells: readonly unknown[], copiesIntegers: boolean): number {
+  const { length } = cells
+  let bytes = 80 + tableBytes(length) + (length < 20 ? 8 * length : tableBytes(length + 1))
+  for (const cell of cells) {
+    if (typeof cell === 'number' || typeof cell === 'bigint') bytes += copiesIntegers ? 40 : valueHeapBytes(cell)
+    else if (typeof cell === 'object' && cell !== null) bytes += cell instanceof Uint8Array ? 100 + cell.length : 32
+  }
+  return bytes
+}
+
 /** Returns the fewest bytes that a row can take in CBOR. */
 export function rowSentBytes(row: object): number {
   let bytes = 1

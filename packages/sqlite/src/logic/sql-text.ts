@@ -80,6 +80,22 @@ export function splitStatements(sql: string, traits: Traits = QUERY): string[] {
   return Array.from(statements, ({ 0: text, index }) => sql.slice(index, index + text.trimEnd().length))
 }
 
+/**
+ * Whether a script has more than `limit` characters, if each statement counts `perStatement` more. Comments do not count, so it may
+ * have more. The scan keeps nothing in memory, and ends at the limit.
+ */
+export function hasMoreThan(sql: string, limit: number, perStatement: number): boolean {
+  if (sql.length * (1 + perStatement) <= limit) return false
+  let uncounted = 0
+  let statements = 0
+  for (const { 0: text, index } of sql.matchAll(new RegExp(String.raw`;[;\s]*|${PARAMETER_OR_SKIPPED.source}`, 'g'))) {
+    if (index - uncounted + statements * perStatement > limit) return true
+    if (text.startsWith(';')) statements++
+    if (/^[-/;]/.test(text)) uncounted += text.length
+  }
+  return sql.length - uncounted + statements * perStatement > limit
+}
+
 export type StatementKind = 'read' | 'pragma' | 'write' | 'savepoint' | 'schema'
 
 /** Sorts a statement by its text. It is not the guard of queries: see `StatementCompiler.compileQuery`. */

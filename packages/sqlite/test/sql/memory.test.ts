@@ -1,7 +1,8 @@
 import { DatabaseSync } from 'node:sqlite'
 import { expect, it, vi } from 'vitest'
-import { rowHeapBytes } from '../../src/logic/row-sizes.ts'
+import { rowHeapBytes, rowObjectBytes } from '../../src/logic/row-sizes.ts'
 import { StatementRunner } from '../../src/driver/statement-runner.ts'
+import { openTestSql } from '../../src/testing/index.ts'
 import { codeOf, column, withPods } from './pods.ts'
 
 const counted = (count, values) =>
@@ -42,3 +43,23 @@ it('ends the read of a client as soon as it cannot be sent, also in a transactio
     for (const on of [client.sql, tx])
       await expect(on.execute(counted(40, 'zeroblob(1e6)'))).rejects.toThrow(/SQLITE_TOOBIG.*first 17 rows/)
   }))
+
+// The figures are the growth of Node 26's heap for each such row.
+it.each([
+  [1, 208],
+  [5, 344],
+  [8, 561],
+  [12, 970],
+  [22, 3_217],
+  [100, 12_436],
+  [1_500, 196_741],
+])('counts the object of a row with %i columns about as much as it takes', (width, measured) => {
+  expect(rowObjectBytes(Array(width).fill(1), false) / measured).toSatisfy((x) => x >= 1 && x < 1.25)
+})
+
+it('counts neither the comments of a script nor the semicolons in its texts', { tags: ['slow'] }, async () => {
+  await using sql = openTestSql()
+  const semicolons = 'a;'.repeat(500_000)
+  await sql.executeMultiple(`CREATE TABLE t (v); /* ${'x'.repeat(2 ** 24)} */ INSERT INTO t VALUES ('${semicolons}')${';'.repeat(500_000)}`)
+  expect(await column(sql, 'SELECT length(v) FROM t')).toEqual([semicolons.length])
+})

@@ -1,6 +1,6 @@
 /** Turns the text that a user gives to `mosaik sql` into statements. */
 import { MosaikError } from '@mosaik/node'
-import { masked, scriptStepOf, splitStatements } from '@mosaik/sqlite/internal'
+import { exceedsCall, masked, scriptStepOf, splitStatements } from '@mosaik/sqlite/internal'
 import { invalidOption } from '../../errors.ts'
 import { quoted } from '../../terminal/text.ts'
 
@@ -9,12 +9,17 @@ export interface ScriptStatement {
   readonly line: number
 }
 
+/** Most characters that are read of a script. Its statements may have half of that, and the rest is for comments. */
+export const MAX_SCRIPT: number = 32 * 2 ** 20
 const LINE_END = /\r\n?|\n/
+const TOO_LARGE =
+  'SQLITE_TOOBIG: the script has over 16 MiB, of which each statement takes about 50 bytes beside its text; split it, or import its SQLite file with mosaik serve --sql-restore'
 
 /** A call is atomic, so the result lacks a `BEGIN` and `COMMIT` around all statements. Throws for a script that cannot be meant. */
 export function parseScript(given: string): ScriptStatement[] {
   // Only a line feed ends a comment, and DOS ends a file with Ctrl+Z.
   const text = given.includes('\n') ? given : given.replaceAll('\r', '\n')
+  if (exceedsCall(text)) throw scriptTooLarge()
   const statements = withLines(text.endsWith('\x1a') ? text.slice(0, -1) : text)
   if (statements.length === 0) throw invalidOption('there is no statement; give one as an argument, or a script on the standard input')
   const foreign = statements.find(({ sql }) => /^[.\\`#]/.test(sql))
@@ -37,6 +42,8 @@ export function scriptError(statement: ScriptStatement | undefined, problem: str
   return new MosaikError('ERR_INVALID_DATUM', `${place}${problem}. Nothing was written`)
 }
 
+export const scriptTooLarge = (): MosaikError => scriptError(undefined, TOO_LARGE)
+
 function withLines(text: string): ScriptStatement[] {
   const withoutComments = masked(text)
   let end = 0
@@ -50,4 +57,8 @@ function withLines(text: string): ScriptStatement[] {
   })
 }
 
-const lineEnds = (text: string): number => text.split(LINE_END).length - 1
+function lineEnds(text: string): number {
+  let count = 0
+  for (let i = 0; i < text.length; i++) if (text[i] === '\n' || (text[i] === '\r' && text[i + 1] !== '\n')) count++
+  return count
+}

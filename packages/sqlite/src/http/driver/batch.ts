@@ -58,6 +58,7 @@ function resolved(stream: SqlStream, given: readonly GivenStep[]): Step[] {
   }
   return given.map(({ source, args, wantsRows, condition }, i) => {
     const sql = texts[i]
+    if (sql !== undefined) stream.checkSize(sql)
     return { source, args, wantsRows, condition, sql, control: sql === undefined ? undefined : controlOf(sql) }
   })
 }

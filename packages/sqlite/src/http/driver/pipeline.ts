@@ -1,6 +1,7 @@
 /** Runs the requests of one body on their stream. */
 import { splitStatements } from '../../logic/sql-text.ts'
 import { RESULT_CODES, SqlError } from '../../sql/logic/errors.ts'
+import type { CellResultSet } from '../../sql/logic/result-sets.ts'
 import { ProtocolError } from '../logic/errors.ts'
 import type { Share } from '../logic/room.ts'
 import { type BodyKind, type GivenStep, MAX_STEPS, type SqlSource, type StreamRequest } from '../wire/requests.ts'
@@ -55,13 +56,14 @@ function textOf(stream: SqlStream, source: SqlSource): string {
 async function encodedBatch(stream: SqlStream, steps: readonly GivenStep[], encoder: ResultEncoder): Promise<StepJson[]> {
   const encoded = steps.map((): StepJson => undefined)
   await runBatch(stream, steps, (i, outcome) => {
-    encoded[i] = Error.isError(outcome) ? encoder.error(outcome) : encoder.result(outcome, steps[i]?.wantsRows === true)
+    encoded[i] = Error.isError(outcome) ? encoder.error(outcome) : encoder.result(outcome as CellResultSet, steps[i]?.wantsRows === true)
   })
   return encoded
 }
 
 /** A sequence is a batch whose steps each need the one before. */
 async function runSequence(stream: SqlStream, script: string): Promise<void> {
+  stream.checkSize(script)
   const texts = splitStatements(script)
   if (texts.length > MAX_STEPS)
     stream.fail(

@@ -1,6 +1,7 @@
 import type { Siblings } from '../../sql/driver/client.ts'
 import { isRead } from '../../sql/driver/statements.ts'
 import type { OpenTransaction } from '../../sql/driver/transaction.ts'
+import { callTooLarge, exceedsCall } from '../../sql/logic/call-size.ts'
 import { RESULT_CODES, SqlError } from '../../sql/logic/errors.ts'
 import { statementsIn } from '../../sql/logic/scanned-texts.ts'
 import type { SqlClient, SqlMode, SqlResultSet } from '../../sql/types.ts'
@@ -65,6 +66,11 @@ export class SqlStream {
   fail(error: unknown, texts: readonly string[]): never {
     if (this.transaction !== undefined && isSizeRefusal(error) && texts.some(mayWrite)) this.lose('too-large')
     throw error
+  }
+
+  /** Refuses a text that is too large to be split into its statements. */
+  checkSize(text: string): void {
+    if (exceedsCall(text)) this.fail(callTooLarge(), [text])
   }
 
   abandon(): void {
@@ -146,7 +152,7 @@ export class SqlStream {
   }
 }
 
-export const mayWrite = (text: string): boolean => statementsIn(text).some(({ sql }) => !isRead([sql, [], 0, '']))
+export const mayWrite = (text: string): boolean => exceedsCall(text) || statementsIn(text).some(({ sql }) => !isRead([sql, [], 0, '']))
 
 /** SQLite uses the same code for a value that is too long. That error fails only its statement, as it does on a file. */
 export const isSizeRefusal = (error: unknown): boolean =>

@@ -1,5 +1,6 @@
 /** Writes the JSON of responses. Each result becomes text as soon as its statement has run, so that its size is known. */
-import type { SqlResultSet, SqlValue } from '../../sql/types.ts'
+import type { CellResultSet } from '../../sql/logic/result-sets.ts'
+import type { ResultCell } from '../../sql/wire/messages.ts'
 import { errorFields, ProtocolError } from '../logic/errors.ts'
 import type { Share } from '../logic/room.ts'
 import type { BodyKind } from './requests.ts'
@@ -38,18 +39,18 @@ export const columnsJson = (names: readonly string[], types: readonly string[]):
   JSON.stringify(names.map((name, i) => ({ name, decltype: types[i] === '' ? null : types[i] })))
 
 /** Go's client reads a blob with padding as NULL. */
-function valueJson(value: SqlValue): string {
-  if (value === null) return '{"type":"null"}'
-  if (typeof value === 'bigint') return `{"type":"integer","value":"${value}"}`
-  if (typeof value === 'object')
-    return `{"type":"blob","base64":"${Buffer.from(value)
+function cellJson(cell: ResultCell): string {
+  if (cell === null) return '{"type":"null"}'
+  if (typeof cell === 'string') return `{"type":"text","value":${JSON.stringify(cell)}}`
+  if (typeof cell === 'bigint' || Number.isInteger(cell)) return `{"type":"integer","value":"${cell as number}"}`
+  if (cell instanceof Uint8Array)
+    return `{"type":"blob","base64":"${Buffer.from(cell)
       .toString('base64')
       .replace(/={1,2}$/, '')}"}`
-  return `{"type":"${typeof value === 'number' ? 'float' : 'text'}","value":${JSON.stringify(value)}}`
+  return `{"type":"float","value":${JSON.stringify(typeof cell === 'number' ? cell : cell[0])}}`
 }
 
-const lengthOf = (value: SqlValue): number =>
-  typeof value === 'string' ? value.length : value instanceof ArrayBuffer ? value.byteLength : 0
+const lengthOf = (cell: ResultCell): number => (typeof cell === 'string' || cell instanceof Uint8Array ? cell.length : 0)
 
 /** Encodes the results and errors of one response, within its own limit and the room of its node. */
 export class ResultEncoder {
@@ -71,14 +72,14 @@ export class ResultEncoder {
   }
 
   /** A result without rows always fits, if necessary without its columns, so that a write or a COMMIT is reported as it was. */
-  result({ columns, columnTypes, rows, rowsAffected, lastInsertRowid }: SqlResultSet, wantsRows: boolean): StepJson {
+  result({ columns, columnTypes, cells, rowsAffected, lastInsertRowid }: CellResultSet, wantsRows: boolean): StepJson {
     const counts = `"affected_row_count":${rowsAffected},"last_insert_rowid":${lastInsertRowid === undefined ? null : `"${lastInsertRowid}"`}`
     if (columns.length === 0) return { cols: '[]', rows: [], counts }
     const left = this.#left
-    const hasRows = wantsRows && rows.length > 0
+    const hasRows = wantsRows && cells.length > 0
     try {
       const cols = this.counted(columnsJson(columns, columnTypes))
-      return { cols, rows: hasRows ? rows.map((row) => this.#row(Array.from(row))) : [], counts }
+      return { cols, rows: hasRows ? cells.map((row) => this.#row(row)) : [], counts }
     } catch (error) {
       this.#take(this.#left - left)
       return hasRows ? this.error(error as Error) : { cols: '[]', rows: [], counts }
@@ -93,9 +94,11 @@ export class ResultEncoder {
     }
   }
 
-  #row(values: readonly SqlValue[]): string {
-    this.#checkRoom(values.reduce<number>((sum, value) => sum + lengthOf(value), 0))
-    const json = this.counted(`[${values.map(valueJson).join(',')}]`, this.#rowFrame)
+  #row(cells: readonly ResultCell[]): string {
+    this.#checkRoom(cells.reduce<number>((sum, cell) => sum + lengthOf(cell), 0))
+    let items = ''
+    for (const cell of cells) items += items === '' ? cellJson(cell) : `,${cellJson(cell)}`
+    const json = this.counted(`[${items}]`, this.#rowFrame)
     this.#checkRoom(0)
     return json
   }

@@ -4,11 +4,21 @@ import { cutsTextAtNul } from '../../driver/runtime.ts'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
 import { positionNote, RESTORE_ADVICE } from '../logic/explanations.ts'
 import { MigrationBasis } from '../logic/migration-basis.ts'
-import type { IntMode } from '../logic/result-sets.ts'
+import type { IntMode, RowForm } from '../logic/result-sets.ts'
 import { MAX_PLACES } from '../logic/writers.ts'
+import { checkRoomForRows } from './result-room.ts'
 import { type GivenStatement, isRead, parseInputs, type Place } from './statements.ts'
 import type { SqlMode } from '../types.ts'
-import { POLL_MS, type SqlAnswers, type SqlCommand, type SqlQuery, type SqlReply, type Statement, type Writer } from '../wire/messages.ts'
+import {
+  type Outcome,
+  POLL_MS,
+  type SqlAnswers,
+  type SqlCommand,
+  type SqlQuery,
+  type SqlReply,
+  type Statement,
+  type Writer,
+} from '../wire/messages.ts'
 
 const SQL_MODES = ['write', 'read', 'deferred'] as const
 
@@ -42,7 +52,7 @@ export function checkedList<Item>(statements: readonly Item[]): Item[] {
 export class SqlCalls {
   readonly group: SqlGroup
   readonly endpoint: SqlNode
-  readonly intMode: IntMode
+  readonly rowForm: RowForm
   readonly isMember: boolean
   readonly basis: MigrationBasis = new MigrationBasis()
   /** Whether a command has found the group closed. */
@@ -56,10 +66,10 @@ export class SqlCalls {
   #writers = 0
   readonly #refusesNul = cutsTextAtNul()
 
-  constructor(group: SqlGroup, endpoint: SqlNode, intMode: IntMode, isMember: boolean) {
+  constructor(group: SqlGroup, endpoint: SqlNode, rowForm: RowForm, isMember: boolean) {
     this.group = group
     this.endpoint = endpoint
-    this.intMode = intMode
+    this.rowForm = rowForm
     this.isMember = isMember
     this.#client = `${endpoint.id} ${this.#random(2)}`
   }
@@ -142,6 +152,7 @@ export class SqlCalls {
     const { result, index } = await this.group.query(query, options).catch(throwAsSql)
     const answer = (await result) as SqlAnswers[Query[0]]
     if (round !== undefined && typeof answer !== 'string') {
+      checkRoomForRows(answer as Outcome, this.rowForm)
       this.basis.onRead(round, index)
       this.basis.onSeen(index, this.endpoint.clock.monotonic())
     }

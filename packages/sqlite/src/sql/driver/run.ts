@@ -33,7 +33,10 @@ function columnsOf(statement: StatementSync): Columns {
   return known
 }
 
-const narrowedInteger = (value: number | bigint): number | bigint => (Number.isSafeInteger(Number(value)) ? Number(value) : value)
+function narrowedInteger(value: number | bigint): number | bigint {
+  const number = Number(value)
+  return Number.isSafeInteger(number) ? number : value
+}
 
 function cellOf(value: SQLOutputValue): ResultCell {
   if (typeof value === 'bigint') return narrowedInteger(value)
@@ -72,7 +75,7 @@ function resultOf(connection: GuardedConnection, [sql, args, now, seed]: Stateme
     const found = rowsOf(statement, values).map((row) => row.map(cellOf))
     return { kind, columns, rows: collectRows(found, tally ?? (() => false)) as ResultCell[][] }
   })
-  const table = [columns.names.slice(), columns.types.slice(), rows] as const
+  const table = [columns.names, columns.types, rows] as const
   if (kind !== 'write' || tally === undefined) return [...table, 0, null]
   const [changes = 0, rowid = 0] = counts
     ? [counts.changes, counts.lastInsertRowid]

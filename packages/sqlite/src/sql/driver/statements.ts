@@ -13,6 +13,7 @@ import {
 } from '../../logic/sql-text.ts'
 import { QUERY } from '../../logic/traits.ts'
 import { MAX_PARAMETERS, type Parameter, type Statement } from '../wire/messages.ts'
+import { callTooLarge, leastBytesOf, MAX_BUILT_BYTES } from '../logic/call-size.ts'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
 import { positionNote } from '../logic/explanations.ts'
 import { clearsOwnTable, isDumpStep } from '../logic/ignored-statements.ts'
@@ -42,11 +43,15 @@ export function isRead([sql]: Statement): boolean {
 
 /** Returns the statements of each input. An error names its input. */
 export function parseInputs(inputs: readonly unknown[], place: Place): GivenStatement[][] {
+  let bytes = 0
   return inputs.map((input, index) => {
+    if (bytes > MAX_BUILT_BYTES) throw callTooLarge()
     const given = Object(input) as { sql?: unknown; args?: unknown }
     const [text, args] = (typeof input === 'string' ? [input] : Array.isArray(input) ? input : [given.sql, given.args]) as unknown[]
     try {
-      return parseInput(text, args, place)
+      const statements = parseInput(text, args, place)
+      for (const [sql] of statements) bytes += leastBytesOf(sql)
+      return statements
     } catch (error) {
       throw withNote(error as Error, positionNote(typeof text === 'string' ? text : typeof text, index, inputs.length))
     }

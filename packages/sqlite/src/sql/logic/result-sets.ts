@@ -3,13 +3,22 @@ import type { Outcome, ResultCell, Statement, StatementResult } from '../wire/me
 import { throwIfFailed } from './explanations.ts'
 
 export type IntMode = NonNullable<SqlOptions['intMode']>
+/** How a client returns rows: as objects with this type of integers, or as the `cells` of a {@link CellResultSet}. */
+export type RowForm = IntMode | 'cells'
+
+/** A result for a caller that only encodes it. Its `rows` are empty. */
+export interface CellResultSet extends SqlResultSet {
+  readonly cells: readonly ResultCell[][]
+}
 
 export const emptyResult = (): StatementResult => [[], [], [], 0, null]
 
 /** Returns the results of a batch in libSQL's form, or throws its failure. */
-export function resultSetsOf(outcome: Outcome, statements: readonly Statement[], intMode: IntMode): SqlResultSet[] {
+export function resultSetsOf(outcome: Outcome, statements: readonly Statement[], form: RowForm): SqlResultSet[] {
   throwIfFailed(outcome, statements, 'batch')
-  return outcome.results.map((result) => new ResultSet(result, intMode))
+  return outcome.results.map((result) =>
+    form === 'cells' ? Object.assign(new ResultSet(result, []), { cells: result[2] }) : new ResultSet(result, rowsOf(result, form)),
+  )
 }
 
 class ResultSet implements SqlResultSet {
@@ -19,10 +28,10 @@ class ResultSet implements SqlResultSet {
   rowsAffected: number
   lastInsertRowid: bigint | undefined
 
-  constructor([columns, types, rows, changes, rowid]: StatementResult, intMode: IntMode) {
-    this.columns = columns
-    this.columnTypes = types
-    this.rows = rows.map((cells) => rowOf(columns, cells, intMode))
+  constructor([columns, types, , changes, rowid]: StatementResult, rows: SqlRow[]) {
+    this.columns = [...columns]
+    this.columnTypes = [...types]
+    this.rows = rows
     this.rowsAffected = changes
     this.lastInsertRowid = rowid === null ? undefined : BigInt(rowid)
   }
@@ -39,6 +48,9 @@ class ResultSet implements SqlResultSet {
   }
 }
 
+const rowsOf = ([columns, , rows]: StatementResult, intMode: IntMode): SqlRow[] => rows.map((cells) => rowOf(columns, cells, intMode))
+
+/** As in libSQL, a row is a plain object whose positions are not enumerable. Defining those is most of a large result's cost. */
 function rowOf(columns: readonly string[], cells: readonly ResultCell[], intMode: IntMode): SqlRow {
   const row = Object.defineProperty({}, 'length', { value: cells.length }) as SqlRow
   cells.forEach((cell, i) => Object.defineProperty(row, i, { value: valueOfCell(cell, intMode) }))

@@ -1,5 +1,6 @@
 /** Remembers the statements of recent texts, because an ORM sends the same few texts thousands of times. */
 import { parameterNames, splitStatements } from '../../logic/sql-text.ts'
+import { checkScriptSize } from './call-size.ts'
 import { withRaisedStrings } from './raised-strings.ts'
 
 /** Number of texts that the process remembers, and the length of the longest. Any other text is scanned at each call. */
@@ -15,6 +16,7 @@ export interface ScannedStatement {
 /** Oldest first. */
 const scanned = new Map<string, readonly ScannedStatement[]>()
 
+/** Throws `SQLITE_TOOBIG` for a text that cannot fit into a call. */
 export function statementsIn(text: string): readonly ScannedStatement[] {
   if (text.length > MAX_LENGTH) return scan(text)
   let statements = scanned.get(text)
@@ -29,5 +31,6 @@ export function statementsIn(text: string): readonly ScannedStatement[] {
 }
 
 function scan(text: string): ScannedStatement[] {
+  checkScriptSize(text)
   return splitStatements(text.toWellFormed()).map((sql) => ({ sql: withRaisedStrings(sql), names: parameterNames(sql) }))
 }

@@ -20,8 +20,8 @@ export type Progress = readonly [writer: Writer, beats: number, worked: number]
 /** A whole number is an INTEGER, because a bigint is slow to encode. So a REAL without a fraction is wrapped in a list. */
 export type ResultCell = null | number | bigint | string | Uint8Array | readonly [real: number]
 export type StatementResult = readonly [
-  columns: string[],
-  types: string[],
+  columns: readonly string[],
+  types: readonly string[],
   rows: ResultCell[][],
   changes: number,
   rowid: number | bigint | null,
