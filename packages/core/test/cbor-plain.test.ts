@@ -23,7 +23,7 @@ const anyText = fc.oneof(
 const plain = fc.letrec<{ value: unknown }>((tie) => ({
   value: fc.oneof(
     { maxDepth: 5, withCrossShrink: true },
-    fc.oneof(anyNumber, anyText, fc.boolean(), fc.constantFrom(null, undefined), fc.uint8Array({ maxLength: 300 })),
+    fc.oneof(anyNumber, anyText, fc.boolean(), fc.constantFrom(null, undefined), fc.date(), fc.uint8Array({ maxLength: 300 })),
     fc.array(tie('value'), { maxLength: 6 }),
     fc.dictionary(
       anyText.filter((name) => name !== '__proto__'),
@@ -88,7 +88,7 @@ describe('the fast path', () => {
     )
   })
 
-  test.each([[1n], [new Date(0)], [new Map()], [new Set()], [new Float32Array(1)], [() => 1], [Symbol('x')], [/x/], [new (class Mine {})()], [[1, [2n]]], [{ a: { toJSON: () => 1 } }]])(
+  test.each([[1n], [new (class Day extends Date {})(0)], [new Map()], [new Set()], [new Float32Array(1)], [() => 1], [Symbol('x')], [/x/], [new (class Mine {})()], [[1, [2n]]], [{ a: { toJSON: () => 1 } }]])(
     'leaves what is not plain to others: %#', (value) => expect(encodePlain(value)).toBeUndefined()) // prettier-ignore
 
   test.each([['f93c00'], ['fa3fc00000'], ['1b0000000000000001'], ['c249010000000000000000'], ['9f01ff'], ['a10102'], ['a1695f5f70726f746f5f5f01'], ['d90102' + '80'], ['81'.repeat(65) + '01']])(

@@ -1,5 +1,5 @@
 import { type Codec, datumCodec, deriveId, type FunctionId, MosaikError, type PeerId, uniqueId } from '@mosaik/core'
-import { check } from '@mosaik/core/internal'
+import { BOUNDED_CBOR, check } from '@mosaik/core/internal'
 import { callerSettings, handlerSettings } from './config.ts'
 import type { ApplicationError, FunctionBase, FunctionDef, FunctionDefaults, FunctionTypes, StreamingFunctionDef } from './types.ts'
 
@@ -62,7 +62,9 @@ function define<In, Out, Err>(
   // Validate the defaults now, so that an invalid one throws here and not at first use.
   handlerSettings(defaults, {})
   callerSettings(defaults, {})
-  const [input, output, error] = [datumCodec(types.input), datumCodec(types.output), datumCodec(types.error)]
+  const input = datumCodec(types.input, BOUNDED_CBOR)
+  const output = datumCodec(types.output, BOUNDED_CBOR)
+  const error = datumCodec(types.error, BOUNDED_CBOR)
   const parts: FunctionParts = { id, name, isStreaming, input, output, error, types, defaults }
   const definition: FunctionBase<Err> = {
     id,

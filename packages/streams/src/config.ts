@@ -1,5 +1,5 @@
 import { type Codec, datumCodec, type Duration, type Logger, type Prng } from '@mosaik/core'
-import { backoff, bindContext, check, layered, withoutCopies } from '@mosaik/core/internal'
+import { backoff, bindContext, BOUNDED_CBOR, check, layered, withoutCopies } from '@mosaik/core/internal'
 import { type Condition, type PeerRequirements, resolveCondition, resolveRules } from '@mosaik/discovery/internal'
 import { RetrySchedule } from './logic/retry.ts'
 import type { BackoffOptions, ConsumerOptions, Datum, Lagging, ProducerOptions, StreamDefaults } from './types.ts'
@@ -50,11 +50,11 @@ export interface StreamDefinitionParts {
 }
 
 export function resolveDefinition<T>(type: Datum<T> | undefined, defaults: StreamDefaults<T>): StreamDefinitionParts {
-  const codec = datumCodec(type) as Codec<unknown>
+  const codec = datumCodec(type, BOUNDED_CBOR) as Codec<unknown>
   const isZeroCopy = type !== undefined && 'zeroCopy' in type && type.zeroCopy === true
   const parts: StreamDefinitionParts = {
     codec,
-    directCodec: isZeroCopy ? (datumCodec(withoutCopies(type)) as Codec<unknown>) : codec,
+    directCodec: isZeroCopy ? (datumCodec(withoutCopies(type), BOUNDED_CBOR) as Codec<unknown>) : codec,
     defaults: defaults as StreamDefaults<unknown>,
   }
   // Validate the defaults now, so that an invalid one throws in `defineStream` and not at first use.

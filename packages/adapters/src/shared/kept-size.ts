@@ -1,7 +1,7 @@
 import type { MapWriter } from '@mosaik/collections'
 import { CHARGED_BYTES } from '@mosaik/collections/internal'
 import { type CanonicalValue, type Clock, MosaikError } from '@mosaik/core'
-import { canonicalPooled } from '@mosaik/core/internal'
+import { canonicalBounded } from '@mosaik/core/internal'
 import { DEFAULT_MAX_BYTES, defaultSizeIn, type Limiter, REFUSING_SHARE, ROOM_MS, type StoreRoom } from './store-room.ts'
 
 /** Share of the size that one process may be adding at a time. It bounds by how much simultaneous bursts of several can exceed it. */
@@ -138,5 +138,5 @@ function growthOf({ key, value, hasTtl }: Addition, storedBytes: number | undefi
 }
 
 function sizeOf(value: unknown): number {
-  return typeof value === 'number' ? NUMBER_BYTES : canonicalPooled(value as CanonicalValue).length
+  return typeof value === 'number' ? NUMBER_BYTES : canonicalBounded(value as CanonicalValue).length
 }

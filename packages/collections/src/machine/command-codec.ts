@@ -1,5 +1,5 @@
-import { canonical, type CanonicalValue, type Codec } from '@mosaik/core'
-import { canonicalPooled, decodePartly, type Layout } from '@mosaik/core/internal'
+import { type CanonicalValue, type Codec, MosaikError } from '@mosaik/core'
+import { canonicalBounded, canonicalPooled, decodePartly, type Layout } from '@mosaik/core/internal'
 import { invalidDatum, refusalTextOf } from '../logic/invalid.ts'
 import { REFUSALS } from '../logic/refusals.ts'
 import { type Argument, asArray } from '../logic/values/argument.ts'
@@ -32,10 +32,11 @@ export function codecOfMethods(methods: ReadonlyMap<string, Method>): Codec<Coll
       const length = lengthOf(found, args.length)
       for (let i = 0; i < length; i++) command.push(accepted(found.args[i] as Argument<unknown>, args[i], args, command))
       try {
-        return canonicalPooled(command, LIMITS)
+        return canonicalBounded(command, LIMITS)
       } catch (cause) {
+        if (MosaikError.is(cause, 'ERR_TOO_LARGE')) throw cause
         // Encode the arguments one by one, so that the error names the invalid argument.
-        found.args.slice(0, length).forEach((argument, i) => canonical(command[i + 1] as CanonicalValue, argument.name))
+        found.args.slice(0, length).forEach((argument, i) => canonicalBounded(command[i + 1] as CanonicalValue, undefined, argument.name))
         throw cause
       }
     },

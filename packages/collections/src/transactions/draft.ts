@@ -3,8 +3,9 @@ import { warnOnce } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import { invalidDatum } from '../logic/invalid.ts'
 import { findKeyText, keyOfText, keyText } from '../logic/keys/key-text.ts'
-import { isSameStored, type Stored, type StoredElement, storedOf } from '../logic/values/stored.ts'
+import { isSameStored, type Stored, StoredBytes, type StoredElement, storedOf } from '../logic/values/stored.ts'
 import { hasField, strippedFields } from '../logic/values/stripped.ts'
+import type { WriteSize } from '../logic/values/write-size.ts'
 import { addendArgument, type KeyRead, type KeyWrite, valueDigestOf } from '../kinds/map/machine/arguments.ts'
 import { type EntryEnding, type MapEntries, incremented } from '../kinds/map/machine/entries.ts'
 import type { CollectionCommand } from '../machine/types.ts'
@@ -35,6 +36,10 @@ export function valueToStore<V>(element: StoredElement<V>, given: V): Stored<V> 
 function acceptValue<V>(element: StoredElement<V>, given: V): CanonicalValue {
   if (given === undefined) throw invalidDatum('cannot be stored: value is undefined; remove the entry instead', given)
   return element.accept(given)
+}
+
+function bytesOf(value: unknown): number {
+  return value instanceof StoredBytes ? value.length : 0
 }
 
 /** A value that a body reads in place of the replica's. See `Chain`. */
@@ -75,13 +80,22 @@ export class MapDraft<K, V> {
   /** The stored value that the body has read last. */
   #lastRead: Stored<V> | undefined
   readonly #entries: MapEntries<K, V>
+  /** The size of all writes of the transaction. */
+  readonly #size: WriteSize
   readonly #followed: FollowedKeys | undefined
   readonly #uncommitted: Uncommitted | undefined
   readonly #keys = {
     has: (text: string): boolean => this.writes.has(text) || this.increments.has(text) || this.#stored(text) !== undefined,
   }
 
-  constructor(replica: LocalCopy<MapEntries<K, V>>, contention: Contention<K, V>, followed?: FollowedKeys, uncommitted?: Uncommitted) {
+  constructor(
+    replica: LocalCopy<MapEntries<K, V>>,
+    contention: Contention<K, V>,
+    size: WriteSize,
+    followed?: FollowedKeys,
+    uncommitted?: Uncommitted,
+  ) {
+    this.#size = size
     this.#uncommitted = uncommitted?.replica === replica ? uncommitted : undefined
     this.#followed = followed
     this.replica = replica
@@ -133,12 +147,14 @@ export class MapDraft<K, V> {
     // A body that moves an entry has read it under another key.
     if (element.typing.schema !== undefined) this.#warnIfStripped(this.reads.get(text) ?? this.#lastRead, given, output)
     if (lifetime?.lease === true) this.#takeLease()
+    this.#size.add(bytesOf(value) - bytesOf(this.writes.get(text)?.value))
     this.writes.set(text, { value, lifetime })
     this.increments.delete(text)
   }
 
   remove(key: K): void {
     const text = keyText(this.#entries.keyToFind.accept(key))
+    this.#size.add(-bytesOf(this.writes.get(text)?.value))
     this.increments.delete(text)
     if (this.reads.has(text) && this.reads.get(text) === undefined) this.writes.delete(text)
     else this.writes.set(text, { value: undefined, lifetime: null })

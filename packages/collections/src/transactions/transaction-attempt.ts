@@ -1,4 +1,5 @@
 import { MosaikError } from '@mosaik/core'
+import { WriteSize } from '../logic/values/write-size.ts'
 import type { CallOptions } from '@mosaik/raft'
 import type { MapEntries } from '../kinds/map/machine/entries.ts'
 import type { CollectionCommand, KindMachine } from '../machine/types.ts'
@@ -37,6 +38,7 @@ export class Attempt<R> implements Drafts {
   readonly #outcome: { readonly result: R } | { readonly error: unknown }
   /** Monotonic time at which the body ended, if it has added parts. */
   readonly #endedAt: number | undefined
+  readonly #size = new WriteSize()
   readonly #followed: FollowedKeys | undefined
   readonly #uncommitted: Uncommitted | undefined
   /** Whether the body has read a key that this client lacks, so that its outcome means nothing. Only its reads are kept. */
@@ -106,7 +108,7 @@ export class Attempt<R> implements Drafts {
     let draft = maps.findLast((each) => each.replica === replica)
     if (draft === undefined) {
       if (maps.length === MAX_MAPS) throw new MosaikError('ERR_TOO_LARGE', `the transaction uses more than ${MAX_MAPS} Maps; split it`)
-      maps.push((draft = new MapDraft(replica, contention, this.#followed, this.#uncommitted)))
+      maps.push((draft = new MapDraft(replica, contention, this.#size, this.#followed, this.#uncommitted)))
     }
     if (draft.mismatch !== undefined) throw draft.mismatch
     return draft
@@ -119,6 +121,7 @@ export class Attempt<R> implements Drafts {
       replica,
       command: { method: command.method, args: [], encoded: (replica.machine as KindMachine<unknown>).commands.encode(command) },
     }
+    this.#size.add(part.command.encoded.length)
     if (isFirst) this.#parts.unshift(part)
     else this.#parts.push(part)
   }

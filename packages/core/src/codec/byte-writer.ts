@@ -1,3 +1,5 @@
+import { growthCap } from './size-limit.ts'
+
 const START_BYTES = 512
 /** Maximum size of the buffer that `reset` keeps for reuse. A larger one is released. */
 const MAX_KEPT_BYTES = 1024 * 1024
@@ -9,6 +11,8 @@ const UINT32_RANGE = 2 ** 32
  * holds its major type and an argument: a value or a length.
  */
 export class ByteWriter {
+  /** Number of bytes soon after which a write throws `TooLarge`. */
+  limit: number = Infinity
   #buffer: Buffer = Buffer.allocUnsafeSlow(START_BYTES)
   #view: DataView = new DataView(this.#buffer.buffer)
   /**
@@ -39,14 +43,48 @@ export class ByteWriter {
     return end
   }
 
-  /** Number of bytes written so far, which can be passed to `rewind` later. */
+  /** Number of bytes written so far, which can be passed to `replaceHead` and `sort` later. */
   get length(): number {
     return this.#length
   }
 
-  /** Discards everything written after the first `length` bytes. */
-  rewind(length: number): void {
-    this.#length = length
+  /** Changes the argument of the header at `start` from `written` to `argument`, and moves what follows if its size changes. */
+  replaceHead(start: number, major: number, written: number, argument: number): void {
+    this.#reserve(9)
+    const content = start + headBytes(written)
+    const end = this.#length
+    const shift = headBytes(argument) - headBytes(written)
+    if (shift !== 0) this.#bytes.copyWithin(content + shift, content, end)
+    this.#length = start
+    this.head(major, argument)
+    this.#length = end + shift
+  }
+
+  /**
+   * Sorts the entries that were written last by the bytes of their keys. Entry `i` begins with its key at `starts[i]`, and
+   * the key ends at `keyEnds[i]`. Returns false if two keys are equal.
+   */
+  sort(starts: readonly number[], keyEnds: readonly number[]): boolean {
+    const bytes = this.#bytes
+    // No CBOR item is a prefix of another, so two keys differ before either ends, or are equal.
+    const compare = (a: number, b: number): number => {
+      const end = keyEnds[a] as number
+      for (let i = starts[a] as number, j = starts[b] as number; i < end; i++, j++)
+        if (bytes[i] !== bytes[j]) return (bytes[i] as number) - (bytes[j] as number)
+      return 0
+    }
+    if (starts.every((_, i) => i === 0 || compare(i - 1, i) < 0)) return true
+    const order = starts.map((_, i) => i).sort(compare)
+    if (order.some((entry, i) => i > 0 && compare(order[i - 1] as number, entry) === 0)) return false
+    const first = starts[0] as number
+    const sorted = Buffer.allocUnsafe(this.#length - first)
+    let at = 0
+    for (const entry of order) {
+      const end = starts[entry + 1] ?? this.#length
+      for (let i = starts[entry] as number; i < end; i++) sorted[at++] = bytes[i] as number
+    }
+    bytes.set(sorted, first)
+    return true
   }
 
   reset(): void {
@@ -65,6 +103,24 @@ export class ByteWriter {
     this.#length += value.length
   }
 
+  /** Writes a byte string, including its CBOR header. */
+  byteString(value: Uint8Array): void {
+    this.head(2, value.length)
+    this.bytes(value)
+  }
+
+  /** Writes an array whose length is known only at its end. `write` writes one item. */
+  list(items: Iterable<unknown>, write: (item: unknown) => void): void {
+    const start = this.#length
+    let count = 0
+    this.head(4, 0)
+    for (const item of items) {
+      write(item)
+      count++
+    }
+    this.replaceHead(start, 4, 0, count)
+  }
+
   /** Writes a CBOR header with this major type and argument (a value or length, 0 to 2⁵³ − 1) in its shortest form. */
   head(major: number, argument: number): void {
     this.#reserve(9)
@@ -78,16 +134,22 @@ export class ByteWriter {
       this.#buffer[this.#length] = initial | 25
       this.#view.setUint16(this.#length + 1, argument)
       this.#length += 3
-    } else if (argument < 0x1_0000_0000) {
-      this.#buffer[this.#length] = initial | 26
-      this.#view.setUint32(this.#length + 1, argument)
-      this.#length += 5
+    } else if (argument < UINT32_RANGE) {
+      this.head32(major, argument)
     } else {
       this.#buffer[this.#length] = initial | 27
       this.#view.setUint32(this.#length + 1, Math.floor(argument / UINT32_RANGE))
       this.#view.setUint32(this.#length + 5, argument % UINT32_RANGE)
       this.#length += 9
     }
+  }
+
+  /** Writes a CBOR header whose argument takes 32 bits. */
+  head32(major: number, argument: number): void {
+    this.#reserve(5)
+    this.#buffer[this.#length] = (major << 5) | 26
+    this.#view.setUint32(this.#length + 1, argument)
+    this.#length += 5
   }
 
   /** Writes a CBOR header whose argument takes 64 bits. */
@@ -101,7 +163,7 @@ export class ByteWriter {
   /** Writes a text string, including its CBOR header. */
   text(value: string): void {
     if (value.length < SHORT_TEXT && this.#shortText(value)) return
-    this.#reserve(9 + 3 * value.length)
+    this.#reserve(9 + 3 * value.length, value.length)
     // The size of the CBOR header depends on the UTF-8 length, which is known only after writing the text. Reserve the
     // size that ASCII text would need, and move the text if that was wrong.
     const guess = this.#length + headBytes(value.length)
@@ -129,10 +191,15 @@ export class ByteWriter {
       this.#view.setFloat32(at + 1, value)
       this.#length += 5
     } else {
-      this.#buffer[at] = 0xfb
-      this.#view.setFloat64(at + 1, value)
-      this.#length += 9
+      this.float64(value)
     }
+  }
+
+  float64(value: number): void {
+    this.#reserve(9)
+    this.#buffer[this.#length] = 0xfb
+    this.#view.setFloat64(this.#length + 1, value)
+    this.#length += 9
   }
 
   /** Fast path for short ASCII strings, such as most keys. Returns false and writes nothing for other strings. */
@@ -152,11 +219,13 @@ export class ByteWriter {
     return true
   }
 
-  #reserve(count: number): void {
+  /** Makes room for `count` bytes, of which at least `least` will be written. */
+  #reserve(count: number, least: number = count): void {
     const needed = this.#length + count
     if (needed <= this.#buffer.length) return
+    const cap = growthCap(this.#length + least, this.limit)
     const written = this.#buffer.subarray(0, this.#length)
-    this.#replace(Math.max(needed, this.#buffer.length * 2))
+    this.#replace(Math.max(needed, Math.min(this.#buffer.length * 2, cap)))
     this.#buffer.set(written)
   }
 

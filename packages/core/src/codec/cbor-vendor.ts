@@ -2,7 +2,7 @@
  * The only module that imports cbor-x. The build bundles cbor-x for two reasons. Installing Mosaik then runs no install
  * scripts, and other code cannot affect this copy by registering cbor-x extensions.
  */
-import { Decoder, Encoder, Tag } from 'cbor-x'
+import { Decoder, Encoder } from 'cbor-x'
 
 /** Size of the block that cbor-x writes into. When the block is full, cbor-x allocates another of the same size. */
 const BLOCK_BYTES = 8192
@@ -41,12 +41,6 @@ export function encodeCbor(value: unknown): Uint8Array {
     encoding = false
     if (!fits) newBlock()
   }
-}
-
-/** Wraps a bigint so that it is encoded with tag 2 or 3, however small it is. */
-export function bigInteger(value: bigint): object {
-  const hex = (value < 0n ? -1n - value : value).toString(16)
-  return new Tag(Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, 'hex'), value < 0n ? 3 : 2)
 }
 
 /**

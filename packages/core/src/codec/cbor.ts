@@ -1,69 +1,13 @@
 import { MosaikError } from '../check/error.ts'
-import { bigInteger, decodeCbor, encodeCbor } from './cbor-vendor.ts'
+import { decodeCbor, encodeCbor } from './cbor-vendor.ts'
 import type { Codec } from './codec.ts'
-import { NotData, checkPropertyName, checkText, dataForm, isPlain } from './data-form.ts'
-import { refusal, TooDeep } from './explain.ts'
+import { NotData } from './data-form.ts'
+import { refusal } from './explain.ts'
+import { encodeGeneral, mayBeNumber } from './general-encode.ts'
 import { decodePlain, OTHER } from './plain-decode.ts'
 import { encodePlain } from './plain-encode.ts'
 import { scanCbor } from './scan.ts'
-
-/**
- * Smallest integer that needs CBOR's 64-bit form. Encoders write smaller numbers in a shorter form. If a smaller
- * integer arrives in the 64-bit form anyway, its sender must have meant a bigint.
- */
-const LEAST = 2n ** 32n
-
-const MAX_DEPTH = 64
-const BIGINT_END = 1n << 512n
-
-/**
- * Prepares a value for encoding with cbor-x. Returns a deep copy without class instances or objects from other
- * JavaScript realms. `bigintOf` converts each bigint. Throws `NotData` for a value that the receiver could not decode.
- */
-function portable(value: unknown, bigintOf: (value: bigint) => unknown, depth: number = 0): unknown {
-  switch (typeof value) {
-    case 'function':
-    case 'symbol':
-      throw new NotData(`is a ${typeof value}`)
-    case 'string':
-      checkText(value)
-      return value
-    case 'bigint':
-      if (value >= BIGINT_END || value < -BIGINT_END) throw new NotData('is a bigint of more than 64 bytes')
-      return bigintOf(value)
-    case 'object':
-      if (value === null) return value
-      if (depth >= MAX_DEPTH) throw new TooDeep(MAX_DEPTH)
-      return portableForm(value, (part) => portable(part, bigintOf, depth + 1))
-    default:
-      return value
-  }
-}
-
-function portableForm(value: object, inner: (part: unknown) => unknown): unknown {
-  const form = dataForm(value)
-  if (Array.isArray(form)) return form.map((item) => inner(item))
-  if (form instanceof Map) return new Map(Array.from(form, ([key, item]) => [inner(key), inner(item)]))
-  if (form instanceof Set) return new Set(Array.from(form, (item) => inner(item)))
-  if (!isPlain(form)) return form // dates, bytes and typed arrays contain no nested values to convert
-  const fields = form as Record<string, unknown>
-  if (Object.hasOwn(fields, '__proto__')) throw new NotData('has a property __proto__')
-  for (const name of Object.keys(fields)) {
-    checkPropertyName(name)
-    fields[name] = inner(fields[name])
-  }
-  return fields
-}
-
-/**
- * Returns true if it is unclear whether a 64-bit CBOR integer with this value was written as a number or as a bigint.
- *
- * Release 0.1.0 of Mosaik wrote bigints as 64-bit integers. Other CBOR encoders use the same form for numbers from 2³²
- * upwards. So a safe integer of that size could be either.
- */
-function mayBeNumber(value: bigint): boolean {
-  return (value < 0n ? -1n - value : value) >= LEAST && Number.isSafeInteger(Number(value))
-}
+import { ABANDONED_BYTES } from './size-limit.ts'
 
 /**
  * Returns a copy of the CBOR bytes in which ambiguous 64-bit integers decode as numbers instead of bigints. An integer
@@ -129,13 +73,23 @@ export function cbor<T>({ compatible = false }: CborOptions = {}): Codec<T> {
   return (compatible ? first : current) as Codec<T>
 }
 
-// Nearly all values are plain data, which the fast encoder and decoder handle. Other values go through cbor-x, and
-// errors are reported on that slower path.
-const current = codecOf(
-  (value) => encodePlain(value) ?? encodeCbor(portable(value, (each) => (mayBeNumber(each) ? bigInteger(each) : each))),
-  (bytes, int64) => decodeCbor(int64.length > 0 ? withNumbers(bytes, int64) : bytes),
-)
+// Nearly all values are plain data, which the fast encoder and decoder handle. Other values take a slower path, which also
+// reports the errors.
+const current = codecOf((value) => encodePlain(value) ?? encodeGeneral(value), decodeCurrent)
 const first = codecOf((value) => encodePlain(value, true) ?? encodeAsFirst(value), decodeCbor)
+
+/**
+ * Like `cbor()`, for a value that must fit into a message. `encode` throws `ERR_TOO_LARGE` at `ABANDONED_BYTES`, so the exact
+ * limit is still to be checked.
+ */
+export const BOUNDED_CBOR: Codec<unknown> = codecOf(
+  (value) => encodePlain(value, false, ABANDONED_BYTES) ?? encodeGeneral(value, ABANDONED_BYTES),
+  decodeCurrent,
+)
+
+function decodeCurrent(bytes: Uint8Array, int64: readonly number[]): unknown {
+  return decodeCbor(int64.length > 0 ? withNumbers(bytes, int64) : bytes)
+}
 
 function codecOf(
   encode: (value: unknown) => Uint8Array,
@@ -173,10 +127,10 @@ function encodeAsFirst(value: unknown): Uint8Array {
     const bytes = encodeCbor(value)
     if (scanCbor(bytes, LIMITS) === undefined) return bytes
   } catch {
-    // Ignore the error from cbor-x. The call to `portable` below throws a clearer one, which says why the value cannot
+    // Ignore the error from cbor-x. The call to `encodeGeneral` below throws a clearer one, which says why the value cannot
     // be encoded.
   }
-  portable(value, (each) => each)
+  encodeGeneral(value)
   throw new NotData('is not plain data')
 }
 

@@ -1,7 +1,7 @@
 import { types } from 'node:util'
 import { isBytes } from '../check/bytes.ts'
 import { copyOfDate } from './dates.ts'
-import { typedArrayCopy } from './typed-arrays.ts'
+import { typedArrayView } from './typed-arrays.ts'
 
 /**
  * Thrown for a value that cannot be encoded. The message has no subject (`is a Promise`), because the value's path is
@@ -27,31 +27,48 @@ export function checkPropertyName(name: string): void {
   if (!name.isWellFormed()) throw new NotData(`has the property ${JSON.stringify(name)}, whose name has ${HALF_A_PAIR}`)
 }
 
+/** An iterable that is encoded as an array. An encoder reads one element at a time, so it can stop at its limit. */
+export class Sequence {
+  readonly #iterable: Iterable<unknown>
+
+  constructor(iterable: Iterable<unknown>) {
+    this.#iterable = iterable
+  }
+
+  *[Symbol.iterator](): Generator<unknown, void> {
+    let count = 0
+    for (const element of this.#iterable) {
+      if (++count > MAX_ELEMENTS) throw new NotData(`has more than ${MAX_ELEMENTS} elements`)
+      yield element
+    }
+  }
+}
+
 /**
- * Converts an object to one of the forms that the encoders support: an array, Map, Set, Date, `Uint8Array`, typed array
- * or plain object. All encoders use this function. It does not convert nested values.
+ * Converts an object to one of the forms that the encoders support: an array, Map, Set, Date, `Uint8Array`, typed array,
+ * `Sequence` or plain object. All encoders use this function. It does not convert nested values.
  *
- * - An iterable of any other type becomes an array.
+ * - An iterable of any other type becomes a `Sequence`.
  * - A class instance becomes a plain object with the instance's own enumerable properties.
- * - The object may come from another JavaScript realm. The result always belongs to this realm.
+ * - The object may come from another JavaScript realm. The result belongs to this realm, unless it is an array.
  *
  * Throws `NotData` for objects whose content would be lost, and for keyed collections other than Maps, such as
  * `Headers`.
  */
 export function dataForm(value: object): object {
   if (isPlain(value)) return { ...value } // plain objects are the most common case, so they are checked early
-  if (Array.isArray(value)) return Array.from(value)
+  if (Array.isArray(value)) return value
   if (types.isDate(value)) return copyOfDate(value)
   if (types.isMap(value)) return new Map(value)
   if (types.isSet(value)) return new Set(value)
   if (types.isAnyArrayBuffer(value)) return new Uint8Array(value)
-  if (ArrayBuffer.isView(value)) return isBytes(value) ? new Uint8Array(value) : (typedArrayCopy(value) ?? refuse(value))
+  if (ArrayBuffer.isView(value)) return isBytes(value) ? bytesOf(value) : (typedArrayView(value) ?? refuse(value))
   if (Error.isError(value) || types.isBoxedPrimitive(value) || typeof (value as { then?: unknown }).then === 'function')
     return refuse(value)
   if (Symbol.iterator in value)
     return isKeyed(value)
       ? refuse(value, '; convert it with new Map(value), Object.fromEntries(value) or Array.from(value)')
-      : elementsOf(value as Iterable<unknown>)
+      : new Sequence(value as Iterable<unknown>)
   return Object.keys(value).length > 0 ? { ...value } : refuse(value)
 }
 
@@ -66,12 +83,8 @@ function isKeyed(value: { readonly [Symbol.iterator]: unknown; readonly entries?
   return value[Symbol.iterator] === value.entries
 }
 
-function elementsOf(iterable: Iterable<unknown>): unknown[] {
-  const elements: unknown[] = []
-  for (const element of iterable) {
-    if (elements.push(element) > MAX_ELEMENTS) throw new NotData(`has more than ${MAX_ELEMENTS} elements`)
-  }
-  return elements
+function bytesOf({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array {
+  return new Uint8Array(buffer, byteOffset, byteLength)
 }
 
 function refuse(value: object, advice: string = ''): never {

@@ -16,6 +16,14 @@ export function millisecondsOfDate(value: object): number | undefined {
   return value instanceof Moment ? value.getTime() : undefined
 }
 
+/** The prototype of this realm's Dates. */
+export const DATE_PROTOTYPE: object = Moment.prototype
+
+/** Returns the Date that is nearest to `seconds` since the epoch. It is invalid if no Date is that early or late. */
+export function nearestDate(seconds: number): Date {
+  return new Moment(Math.round(seconds * 1000))
+}
+
 /** Returns the Date whose time divided by 1000 is exactly `seconds`, or undefined if there is none. */
 export function dateOfSeconds(seconds: number): Date | undefined {
   const near = Math.round(seconds * 1000)

@@ -1,5 +1,6 @@
 import { MosaikError } from '../check/error.ts'
-import { dataForm, NotData } from './data-form.ts'
+import { dataForm, NotData, Sequence } from './data-form.ts'
+import { TooLarge } from './size-limit.ts'
 
 /**
  * Thrown for a value that is nested too deeply or has a cycle. The error message names the whole value rather than a
@@ -16,14 +17,15 @@ const MAX_STEPS = 64
 const NAME = String.raw`^[\p{ID_Start}$_][\p{ID_Continue}$]*$`
 
 /**
- * Builds the `ERR_INVALID_DATUM` error for a value that could not be encoded. `encode` is the encoder that failed, and
- * `cause` is the error that it threw.
+ * Builds the `ERR_INVALID_DATUM` or `ERR_TOO_LARGE` error for a value that could not be encoded. `encode` is the encoder that
+ * failed, and `cause` is the error that it threw.
  *
  * `what` starts the error message, and `name` is what the message calls the value. For example, `what` =
  * `cannot be sent` and `name` = `value` may give `cannot be sent: value.total is a Promise`.
  */
 export function refusal(what: string, name: string, value: unknown, encode: (value: unknown) => unknown, cause: unknown): MosaikError {
-  const message = `${what}: ${explain(value, name, encode)}`
+  if (cause instanceof TooLarge) return new MosaikError('ERR_TOO_LARGE', `${what}: ${name} ${cause.message}`, { datum: value })
+  const message = `${what}: ${explain(value, name, encode, cause)}`
   return new MosaikError('ERR_INVALID_DATUM', message, { datum: value, ...(!(cause instanceof NotData) && { cause }) })
 }
 
@@ -31,11 +33,11 @@ export function refusal(what: string, name: string, value: unknown, encode: (val
  * Describes which part of a rejected value cannot be encoded, and why, as in `value.total is a Promise`. To find that
  * part, it tries to encode each part separately. The encoders therefore do not have to track paths.
  */
-function explain(value: unknown, name: string, encode: (value: unknown) => unknown): string {
+function explain(value: unknown, name: string, encode: (value: unknown) => unknown, failure: unknown): string {
   let path = name
   let part = value
-  let cause = failureOf(part, encode)
-  for (let step = 0; step < MAX_STEPS && !(cause instanceof TooDeep); step++) {
+  let cause = failure
+  for (let step = 0; step < MAX_STEPS && !(cause instanceof TooDeep || cause instanceof TooLarge); step++) {
     const inner = firstFailure(part, encode)
     if (inner === undefined) break
     path += inner.step
@@ -78,6 +80,9 @@ function* partsOf(value: unknown): Generator<readonly [step: string, part: unkno
   const form = dataForm(value)
   if (Array.isArray(form)) {
     for (let i = 0; i < form.length; i++) yield [`[${i}]`, form[i]]
+  } else if (form instanceof Sequence) {
+    let i = 0
+    for (const each of form) yield [`[${i++}]`, each]
   } else if (form instanceof Map) {
     for (const [key, each] of form) {
       yield ['.keys()', key]

@@ -12,7 +12,7 @@ export type TypedArray =
   | Float64Array
 
 interface Form {
-  readonly make: { readonly name: string; new (buffer: ArrayBuffer): TypedArray }
+  readonly make: { readonly name: string; new (buffer: ArrayBuffer, offset?: number, length?: number): TypedArray }
   readonly size: number
 }
 
@@ -39,12 +39,12 @@ export function typedArrayTag(value: object): number | undefined {
 }
 
 /**
- * Copies a supported typed array, which may come from another JavaScript realm, into this realm. Returns undefined for
- * any other view.
+ * Returns a view of this realm on a supported typed array, which may come from another JavaScript realm. Returns undefined
+ * for any other view.
  */
-export function typedArrayCopy(value: ArrayBufferView): TypedArray | undefined {
+export function typedArrayView(value: ArrayBufferView): TypedArray | undefined {
   const form = FORMS.get(typedArrayTag(value) ?? 0)
-  return form && new form.make(new Uint8Array(new Uint8Array(value.buffer, value.byteOffset, value.byteLength)).buffer)
+  return form && new form.make(value.buffer as ArrayBuffer, value.byteOffset, value.byteLength / form.size)
 }
 
 /** Returns the array's bytes in little-endian order, regardless of this machine's byte order. */

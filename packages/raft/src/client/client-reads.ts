@@ -1,5 +1,5 @@
 import { type CanonicalValue, type Clock, MosaikError } from '@mosaik/core'
-import { AbortTracker, canonicalPooled, type Waiter } from '@mosaik/core/internal'
+import { AbortTracker, canonicalBounded, type Waiter } from '@mosaik/core/internal'
 import type { CallLimits } from '../driver/calls/call.ts'
 import type { AbandonedCalls } from './abandoned-calls.ts'
 import type { ClientMetrics } from './client-metrics.ts'
@@ -69,7 +69,7 @@ export class ClientReads {
         'ERR_OFFLINE',
         `${MAX_READS} strong queries to this group are already pending; await some of them before making more`,
       )
-    const { length } = canonicalPooled(question)
+    const { length } = canonicalBounded(question)
     if (length > MAX_ASKED_BYTES)
       throw new MosaikError(
         'ERR_TOO_LARGE',

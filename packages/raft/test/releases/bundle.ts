@@ -11,10 +11,11 @@ import { brotliCompressSync, constants } from 'node:zlib'
 import { rolldown } from 'rolldown'
 
 const ENTRY = `
-export { createWatch } from '@mosaik/core'
+export { canonical, cbor, createWatch } from '@mosaik/core'
 export { createDiscovery } from '@mosaik/discovery'
 export { createGroups, fileLog, groupKey, memoryLog } from '@mosaik/raft'
 export * from '@mosaik/collections'
+export * as compare from '@mosaik/collections/logic/values/compare.ts'
 export * as entries from '@mosaik/raft/wire/entry-codec.ts'
 export * as messages from '@mosaik/raft/wire/message-codec.ts'
 export { bullmqBackend } from '@mosaik/adapters/bullmq.ts'

@@ -1,6 +1,6 @@
 /** What an outbox needs of a queue: it checks and encodes a job now, keeps it elsewhere, and adds it later, on any node. */
 import { type CanonicalValue, decodeCanonical, MosaikError } from '@mosaik/core'
-import { canonicalPooled } from '@mosaik/core/internal'
+import { canonicalBounded } from '@mosaik/core/internal'
 import type { Transaction } from '../../types/database.ts'
 import type { JobSpec } from './logic/job.ts'
 import type { JobElements } from './machine/job-records.ts'
@@ -58,13 +58,13 @@ export interface JobStaging {
 }
 
 export function packJob({ data, isCheckable, metadata, backoff }: PackedJob): Uint8Array {
-  return canonicalPooled([data, isCheckable, metadata, backoff ?? null] as CanonicalValue, { depth: DATA_LIMITS.depth + 1 })
+  return canonicalBounded([data, isCheckable, metadata, backoff ?? null] as CanonicalValue, { depth: DATA_LIMITS.depth + 1 })
 }
 
 /** Checks a job against this node's schema. Later releases may append fields to a packed job. */
 export function unpackJob(staged: StagedJob['data'], { data: element }: JobElements): PackedJob {
   if (typeof staged === 'string') {
-    const data = decodeCanonical(canonicalPooled(element.accept(JSON.parse(staged)), DATA_LIMITS))
+    const data = decodeCanonical(canonicalBounded(element.accept(JSON.parse(staged)), DATA_LIMITS))
     return { data, isCheckable: element.typing.schema?.storesRejected !== true, metadata: null, backoff: undefined }
   }
   const [data, isCheckable, metadata, backoff] = fieldsOf(staged)

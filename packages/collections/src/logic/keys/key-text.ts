@@ -1,5 +1,5 @@
-import { canonical, decodeCanonical } from '@mosaik/core'
-import { MAX_SHORT_TEXT, shortText } from '@mosaik/core/internal'
+import { decodeCanonical } from '@mosaik/core'
+import { canonicalBounded, MAX_SHORT_TEXT, shortText } from '@mosaik/core/internal'
 import type { CanonicalValue } from '@mosaik/core'
 import type { Element } from '../values/element.ts'
 import { invalidDatum } from '../invalid.ts'
@@ -28,14 +28,14 @@ const ABOVE = '\xff'
 
 /**
  * Encodes a key as the string by which the trees compare it. Two keys get the same string if and only if they are equal
- * by value. Throws `ERR_INVALID_DATUM` for NaN and for values that cannot be encoded.
+ * by value. Throws `ERR_INVALID_DATUM` for NaN and for values that cannot be encoded, and `ERR_TOO_LARGE`.
  */
 export function keyText(key: CanonicalValue): string {
   if (typeof key === 'string') return isPlain(key) ? utf8Latin1(key) : MARK + TEXT + utf8Latin1(key)
   if (typeof key === 'number') return MARK + NUMBER + numberText(key)
   // Join the bytes rather than two strings: V8 compares a string that was built in one piece faster than one built with
   // `+`.
-  return latin1(Buffer.concat([OTHER_HEAD, canonical(key)]))
+  return latin1(Buffer.concat([OTHER_HEAD, canonicalBounded(key)]))
 }
 
 /** The inverse of `keyText`. Throws `ERR_INVALID_DATUM` or `ERR_PROTOCOL` for a malformed text. */

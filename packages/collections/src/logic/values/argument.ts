@@ -1,8 +1,9 @@
 import type { CanonicalValue } from '@mosaik/core'
-import type { Layout } from '@mosaik/core/internal'
+import { isBytes, type Layout } from '@mosaik/core/internal'
 import type { Element, ReportMisfit } from './element.ts'
 import { invalidDatum } from '../invalid.ts'
 import { REFUSALS } from '../refusals.ts'
+import { WriteSize } from './write-size.ts'
 
 /**
  * Converts one argument of a write method. `accept` turns the caller's value into the data that is sent, and `receive`
@@ -52,7 +53,10 @@ export function many<T>(name: string, element: Element<T>): Argument<readonly T[
   const { inspect } = element
   return {
     name,
-    accept: (values) => Array.from(values as Iterable<unknown>, (value) => element.accept(value)),
+    accept: (values) => {
+      const size = new WriteSize()
+      return Array.from(values as Iterable<unknown>, (value) => counted(element.accept(value), size))
+    },
     receive: (data) => asArray(data, name).map((value) => element.receive(value)),
     inspect: inspect && ((values, report) => values.forEach((value) => inspect(value, report))),
     copy: (values) => values.map((value) => element.copy(value)),
@@ -72,12 +76,14 @@ export function tuples<T extends readonly unknown[]>(
   return {
     name,
     layout: () => ofEntry,
-    accept: (entries) =>
-      Array.from(entries as Iterable<unknown>, (entry) => {
+    accept: (entries) => {
+      const size = new WriteSize()
+      return Array.from(entries as Iterable<unknown>, (entry) => {
         if (!Array.isArray(entry) || entry.length !== length)
           throw invalidDatum(`each item of the argument '${name}' must be an array of ${length} values`, entry)
-        return elements.map((element, i) => element.accept(entry[i]))
-      }),
+        return elements.map((element, i) => counted(element.accept(entry[i]), size))
+      })
+    },
     receive: (data) =>
       asArray(data, name).map((entry) => {
         const values = asArray(entry, name, length, length)
@@ -88,6 +94,12 @@ export function tuples<T extends readonly unknown[]>(
       : undefined,
     copy: (entries) => entries.map((entry) => elements.map((element, i) => element.copy(entry[i])) as unknown as T),
   }
+}
+
+/** Counts the bytes that a codec has produced for one value of a list. Other data is encoded later, with the whole command. */
+function counted(data: CanonicalValue, size: WriteSize): CanonicalValue {
+  if (isBytes(data)) size.add(data.length)
+  return data
 }
 
 /** An argument that must be a safe integer. Its range is not checked. */

@@ -1,5 +1,5 @@
-import { canonical } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
+import { canonicalBounded } from '@mosaik/core/internal'
 
 // Helpers that compare a collection's stored data with another value, field by field. The other value is either the
 // result of parsing that data with a schema, or a value that a caller has read and passes back.
@@ -38,13 +38,13 @@ export function completed(data: unknown, output: unknown): unknown {
   const kind = kindOf(data)
   if (kind !== kindOf(output)) return output
   if (kind === 'object') {
-    let result = data as Fields
+    const changed: [name: string, part: unknown][] = []
     for (const [name, made] of Object.entries(output as Fields)) {
       const held = fieldOf(data, name)
       const part = completed(held, made)
-      if (!Object.is(part, held)) result = { ...result, [name]: part }
+      if (!Object.is(part, held)) changed.push([name, part])
     }
-    return result
+    return changed.length === 0 ? data : { ...(data as Fields), ...Object.fromEntries(changed) }
   }
   if (kind === 'array') {
     const items = data as readonly unknown[]
@@ -99,11 +99,11 @@ export function isCopyOf(read: unknown, given: unknown): boolean {
   )
 }
 
-/** Whether two values have the same canonical encoding. False if one of them cannot be encoded. */
+/** Whether two values have the same canonical encoding. False if one of them cannot be stored. */
 export function isSameData(a: unknown, b: unknown): boolean {
   if (typeof a !== 'object' || a === null) return a === b || Object.is(a, b)
   try {
-    return Buffer.compare(canonical(a as CanonicalValue), canonical(b as CanonicalValue)) === 0
+    return Buffer.compare(canonicalBounded(a as CanonicalValue), canonicalBounded(b as CanonicalValue)) === 0
   } catch {
     return false
   }

@@ -1,5 +1,5 @@
-import { canonical, type CanonicalValue, type Codec, type Datum, MosaikError } from '@mosaik/core'
-import { canonicalPooled, decodePartly, isBytes, type Layout } from '@mosaik/core/internal'
+import { type CanonicalValue, type Codec, type Datum, MosaikError } from '@mosaik/core'
+import { canonicalBounded, canonicalPooled, decodePartly, isBytes, type Layout } from '@mosaik/core/internal'
 import { copyOf } from './copy.ts'
 import { noteDecoded } from './heap-size.ts'
 import { invalidDatum, failureMessage } from '../invalid.ts'
@@ -231,10 +231,10 @@ export function sameAs<T>({ dataOf }: Element<T>, value: T, convert: Element<T>[
   try {
     const wanted = convert(value)
     if (typeof wanted !== 'object' || wanted === null) return (other) => sameScalar(dataOf(other), wanted)
-    const bytes = canonical(wanted)
+    const bytes = canonicalBounded(wanted)
     return (other) => {
       const data = dataOf(other)
-      return typeof data === 'object' && data !== null && isSame(canonical(data), bytes)
+      return typeof data === 'object' && data !== null && isSame(canonicalPooled(data), bytes)
     }
   } catch {
     return () => false

@@ -1,5 +1,5 @@
 import { canonical, type CanonicalValue, decodeCanonical, MosaikError, type StandardSchemaV1 } from '@mosaik/core'
-import { validateDatum, validateDecoded, withBuffers } from '@mosaik/core/internal'
+import { canonicalBounded, validateDatum, validateDecoded, withBuffers } from '@mosaik/core/internal'
 import { copyOf } from './copy.ts'
 import { invalidDatum, failureMessage } from '../invalid.ts'
 import { completed, hasBytes, hasDatesOrBytes, isCopyOf, isSameData, unconverted } from './compare.ts'
@@ -181,7 +181,7 @@ export class Schema {
 
   #stored(value: unknown, output: unknown): unknown {
     if (output === value || this.parse(output) !== undefined) return output
-    const input = asData(unconverted(output, value))
+    const input = asData(unconverted(output, value), canonicalBounded)
     if (input !== undefined && this.parse(copyOf(input)) !== undefined && isSameData(this.#viewOf(input), output)) return input
     this.#storesRejected = true
     return output
@@ -191,7 +191,7 @@ export class Schema {
     const output = this.parse(copyOf(data))
     if (output === data) return data // a scalar that the schema leaves unchanged
     const merged = completed(data, output)
-    const view = merged === data ? data : asData(merged)
+    const view = merged === data ? data : asData(merged, canonical)
     const again = view === data ? output : this.parse(copyOf(view))
     this.#mayRejectReads ||= again === undefined || hasDatesOrBytes(data) || (view !== data && hasDatesOrBytes(view))
     // `view` is the stored data with the schema's defaults and conversions applied. Return the stored data instead in
@@ -209,9 +209,9 @@ function isDateJson(text: string): boolean {
 }
 
 /** Returns `value` as a member would decode it, or undefined if it cannot be stored. */
-function asData(value: unknown): unknown {
+function asData(value: unknown, encode: (value: CanonicalValue) => Uint8Array): unknown {
   try {
-    return decodeCanonical(canonical(value as CanonicalValue))
+    return decodeCanonical(encode(value as CanonicalValue))
   } catch (cause) {
     if (MosaikError.is(cause)) return undefined
     throw cause

@@ -1,5 +1,5 @@
 import type { CanonicalLimits, CanonicalValue } from '@mosaik/core'
-import { canonicalPooled, decodeCanonicalAt, Encoded, isScalarHead } from '@mosaik/core/internal'
+import { canonicalBounded, decodeCanonicalAt, Encoded, isScalarHead } from '@mosaik/core/internal'
 import { appliesCodec, convertsReads, type Element, elementOf, type ElementType, LateType } from './element.ts'
 import type { Schema } from './schema.ts'
 
@@ -152,7 +152,7 @@ function hasDefaults(view: unknown, data: unknown): boolean {
 
 /** Converts a result of `element.accept` to the form in which a replica would keep it. Throws `ERR_INVALID_DATUM`. */
 export function storedOf<T>(element: StoredElement<T>, accepted: CanonicalValue, limits: CanonicalLimits): Stored<T> {
-  const bytes = canonicalPooled(accepted, limits) as Buffer
+  const bytes = canonicalBounded(accepted, limits) as Buffer
   const data = isScalarHead(bytes[0] as number) ? decodeCanonicalAt(bytes, 0, bytes.length) : new Encoded(bytes, 0, bytes.length)
   return element.receive(data as CanonicalValue)
 }

@@ -1,5 +1,5 @@
 import { decodeCanonical, type Duration, MosaikError } from '@mosaik/core'
-import { canonicalPooled, check, renderError } from '@mosaik/core/internal'
+import { canonicalBounded, check, renderError } from '@mosaik/core/internal'
 import type { Job } from '../logic/job.ts'
 import { MAX_WAIT_MS } from '../logic/settings.ts'
 import type { RunningJob } from '../types.ts'
@@ -24,7 +24,7 @@ export function requestOf(error: unknown): 'fatal' | number | undefined {
 export function reportedResult({ spec }: Job, result: unknown, elements: JobElements): { results: readonly unknown[]; size: number } {
   if (result === undefined) return { results: [], size: 0 }
   try {
-    const bytes = canonicalPooled(elements.result.accept(result), RESULT_LIMITS)
+    const bytes = canonicalBounded(elements.result.accept(result), RESULT_LIMITS)
     const size = bytes.length
     if (size > SMALL_RESULT_BYTES && size + completedBytes(spec, undefined, elements) > MAX_JOB_BYTES)
       throw new Error(`it has ${size} bytes, and a job's data and result together must stay below 16 MiB`)
