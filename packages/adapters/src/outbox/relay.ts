@@ -11,6 +11,8 @@ const FIRST_RETRY_MS = 25
 const LAST_RETRY_MS = 1_000
 /** Shortest time between two reads that other programs' writes cause on the leader. */
 const FOLLOW_GAP_MS = 20
+/** Bounds of the time for which the cursor must stand still before an overtaken node tries again. */
+const GIVE_WAY_MS = { min: 20, max: 1_000 }
 
 /** Returns what adds each row's job, and the reason for each row that does not fit the queue. */
 export function prepareJobs({ staging }: OutboxContext, rows: readonly Row[]): PreparedJobs {
@@ -38,6 +40,7 @@ export class Relay {
   #isDue = false
   /** Number of rows in the next hand-over. It shrinks while the queue has little room. */
   #limit = PAGE_ROWS
+  #leadsSql = (): boolean => false
 
   constructor(context: OutboxContext) {
     this.#context = context
@@ -60,6 +63,7 @@ export class Relay {
       const { group } = sql
       const { committed } = group
       if (committed === undefined) return
+      this.#leadsSql = () => group.isLeader === true
       for (let seen = committed.value; ; await sleep(db.endpoint.clock, FOLLOW_GAP_MS, { signal })) {
         await committed.until((index) => index !== seen && group.isLeader === true, { signal })
         seen = committed.value
@@ -102,6 +106,7 @@ export class Relay {
     const { name, db, cursors, table, signal } = this.#context
     if (!cursors.isOnline) await cursors.when.online({ signal })
     const from = cursors.get(name)
+    const began = db.endpoint.clock.monotonic()
     const page = await table.after(from, this.#limit)
     if (page === undefined) return await this.#startOver(from as OutboxCursor).then(() => true)
     const last = page.rows.at(-1)
@@ -116,7 +121,22 @@ export class Relay {
       tx.in(cursors).set(name, { seq: last.seq, token: last.token })
       return false
     })
+    if (isOvertaken) await this.#giveWay(db.endpoint.clock.monotonic() - began)
     return isOvertaken || !page.isLast
+  }
+
+  /**
+   * Waits for as long as another node moves the cursor, which takes that node about `handOverMs` each time. Otherwise all busy nodes would
+   * read and send the same rows. The leader of the SQL group goes on, because it hears of every commit.
+   */
+  async #giveWay(handOverMs: number): Promise<void> {
+    const { name, db, cursors, signal } = this.#context
+    const ms = Math.min(GIVE_WAY_MS.max, GIVE_WAY_MS.min + 2 * handOverMs)
+    let seen: string | undefined
+    while (!signal.aborted && !this.#leadsSql() && cursors.get(name)?.token !== seen) {
+      seen = cursors.get(name)?.token
+      await sleep(db.endpoint.clock, ms, { signal }).catch(() => {})
+    }
   }
 
   /** The cursor's row is never deleted, so without it one of the two groups has gone back in time. All open rows are due again. */

@@ -156,6 +156,22 @@ describe('adding', () => {
       expect(started).toEqual([1])
     }))
 
+  it('lets one of several busy nodes hand the rows over, and the others take over when it stops', () =>
+    inShop(async ({ pod, other, wait }) => {
+      const pods = [pod, other]
+      const outboxes = await Promise.all(pods.map((each) => outboxOf(each)))
+      await wait(1_000)
+      const handOvers = pods.map((each) => vi.spyOn(dbOf(each), 'transaction'))
+      for (let n = 0; n < 100; n++) await Promise.all(pods.map((each, i) => each.sql.execute(outboxes[i].toAdd({ n }))))
+      const counts = handOvers.map(({ mock }) => mock.calls.length)
+      expect(Math.min(...counts)).toBeLessThan(Math.max(...counts) / 5)
+
+      const idle = counts.indexOf(Math.min(...counts))
+      await pods[idle].sql.execute(outboxes[idle].toAdd({ n: -1 }))
+      await wait(200)
+      expect(await dbOf(pod).writer(Mails, { copy: false }).fetchCounts()).toMatchObject({ waiting: 201 })
+    }))
+
   it('hands the last job over before it closes', () =>
     inShop(async ({ pod, other, sql }) => {
       const mails = await outboxOf(pod)
