@@ -214,6 +214,12 @@ describe('time and random values', () => {
     for (const zone of ['localtime', 'utc']) expect(machine.apply(select(`date('now', '${zone}')`), TIME).code).toBe('ERR_UNSUPPORTED')
   })
 
+  it('follow the time of each command, also if the next one makes the same call', () => {
+    const machine = opened()
+    const times = [TIME.now, TIME.now, TIME.now + 1, TIME.now]
+    expect(times.flatMap((now) => machine.apply(select("unixepoch('subsec')"), { ...TIME, now }))).toEqual(times.map((now) => now / 1_000))
+  })
+
   it('are not blamed for the time zone, except at a level whose commands may have stored that text', () => {
     const refusal = (level) => opened().apply(select("date('now', 'localtime')"), { ...TIME, level }).message
     expect(refusal(4)).toMatch(/^date\(\) with the time zone is refused/)

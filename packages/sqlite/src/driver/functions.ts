@@ -104,6 +104,8 @@ export class ReplacedFunctions {
   readonly #native = new Set(CLOCK_FUNCTIONS)
   /** Whether an index, a CHECK or a generated column may call a clock function. */
   #hasPureCalls = false
+  /** The last call that has read a given time. Commands that arrive together have the same time, and often the same default. */
+  #lastTimed: { readonly call: string; readonly value: SQLOutputValue } | undefined
 
   constructor(db: DatabaseSync) {
     this.#db = db
@@ -175,6 +177,14 @@ export class ReplacedFunctions {
     if (run.pure?.has(called) === true)
       throw refused(what, 'this statement also calls it for an index, a CHECK or a generated column; take the time from another function')
     const now = agreed?.now ?? this.queryClock?.now()
+    if (agreed === undefined || values.some((value) => typeof value !== 'string')) return this.#dateAt(now, name, values)
+    const call = JSON.stringify([now, name, values])
+    if (this.#lastTimed?.call !== call) this.#lastTimed = { call, value: this.#dateAt(now, name, values) }
+    return this.#lastTimed.value
+  }
+
+  #dateAt(now: number | undefined, name: string, values: SQLOutputValue[]): SQLOutputValue {
+    const { run } = this
     run.now ??= callBuiltIn('strftime', ['%Y-%m-%d %H:%M:%fZ', ...(now === undefined ? [] : [now / 1_000, 'unixepoch'])])
     return callBuiltIn(name, withTime(name, values, run.now))
   }
