@@ -72,6 +72,17 @@ describe('a large file', { tags: ['slow'] }, () => {
     expect(isConverted(path)).toBe(false)
   })
 
+  it('stays as it is if another program opens it meanwhile', async () => {
+    const path = large()
+    run(path, 'PRAGMA journal_mode = WAL')
+    const converting = convert(path, ON_THREAD)
+    await new Promise((resolve) => process.nextTick(resolve))
+    using other = new DatabaseSync(path)
+    other.exec('SELECT 1 FROM t')
+    expect(await converting).toContain('another program')
+    expect(isConverted(path)).toBe(false)
+  })
+
   it('stays as it is if a page is malformed', async () => {
     const path = large()
     const bytes = fs.readFileSync(path)

@@ -136,6 +136,21 @@ describe('a power failure between the two commits of a checkpoint', () => {
   })
 })
 
+it('the sums stay right while a reader in another program keeps the log from being copied', async () => {
+  const member = await memberWith()
+  const twin = await memberWith()
+  using reader = new DatabaseSync(member.path(), { readOnly: true })
+  reader.exec('BEGIN; SELECT * FROM t')
+  for (const sql of [manyRows(50), "UPDATE t SET v = 'changed' WHERE rowid % 2", 'DELETE FROM t WHERE rowid > 9']) {
+    for (const each of [member, twin]) {
+      each.run(sql)
+      each.save()
+    }
+  }
+  expect(member.hexDigest()).toBe(twin.hexDigest())
+  await member.verifyFiles('checkpoint', AT_ONCE)
+})
+
 it('the second commit of a checkpoint is synced', async () => {
   const member = await memberWith()
   const { prepare } = DatabaseSync.prototype
