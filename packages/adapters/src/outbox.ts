@@ -18,7 +18,7 @@ import { type OutboxContext, throttledWarnings } from './outbox/context.ts'
 import { JobRuns } from './outbox/job-runs.ts'
 import { poll } from './outbox/poll.ts'
 import { Relay } from './outbox/relay.ts'
-import { addsTo, addStatement } from './outbox/statements.ts'
+import { addsTo, addStatement, type WrittenStatement } from './outbox/statements.ts'
 import { JobTable } from './outbox/table.ts'
 import type { Outbox, OutboxSql } from './outbox/types.ts'
 
@@ -26,7 +26,7 @@ export type { JobStatement, Outbox, OutboxAddOptions, OutboxSql } from './outbox
 
 /** The member of `openSql`'s client that is not part of its public type. */
 interface ObservableSql extends OutboxSql {
-  afterWrite(listener: (statements: readonly (readonly [sql: string, args: unknown])[]) => void): () => void
+  afterWrite(listener: (statements: readonly WrittenStatement[], outcome: 'stored' | 'unknown') => void): () => void
 }
 
 /**
@@ -58,7 +58,8 @@ export async function openOutbox<T, R, Input = never>(
   const context: OutboxContext = { name, db, queue, staging, cursors, table, signal, warn }
   const relay = new Relay(context)
   const runs = new JobRuns<T, R>(context)
-  const stopListening = sql.afterWrite((statements) => {
+  const stopListening = sql.afterWrite((statements, outcome) => {
+    if (outcome === 'stored') runs.onStored(statements)
     if (statements.some((statement) => addsTo(name, statement))) relay.wake()
   })
   const stop = (): Promise<void> => {

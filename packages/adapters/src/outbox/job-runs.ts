@@ -4,12 +4,14 @@ import type { OutboxCursor } from '@mosaik/collections/internal'
 import { MosaikError } from '@mosaik/core'
 import { check, logOnly, withoutContext } from '@mosaik/core/internal'
 import type { OutboxContext } from './context.ts'
-import { completeStatement } from './statements.ts'
+import { completedToken, completeStatement, type WrittenStatement } from './statements.ts'
 import { PAGE_ROWS, type Row, rowKeyOf } from './table.ts'
 import type { JobStatement, Outbox } from './types.ts'
 
 /** Delay of a job whose row cannot be read. */
 const POSTPONE_MS = 1_000
+const NOT_COMMITTED =
+  'the handler has returned, but the transaction with its toComplete() has not committed; await the batch, or call commit() before you return'
 
 type Handler<T, R> = Parameters<Outbox<T, R>['work']>[0]
 
@@ -17,11 +19,15 @@ interface Run<R> {
   readonly row: Row
   /** Set once the handler has called `toComplete`. */
   completion?: { readonly result: R | undefined }
+  /** Set once this node has seen that statement stored, which saves a read. */
+  isStored?: true
 }
 
 export class JobRuns<T, R> {
   readonly #context: OutboxContext
   readonly #runs = new WeakMap<object, Run<R>>()
+  /** The latest run of each row whose handler has not ended, by the row's token. */
+  readonly #running = new Map<string, Run<R>>()
   /** The read that has not been sent yet. Jobs that start together share it. */
   #nextRead: { readonly seqs: number[]; readonly rows: Promise<Map<number, Row>> } | undefined
 
@@ -39,6 +45,13 @@ export class JobRuns<T, R> {
     const statement = completeStatement(run.row, result === undefined ? null : this.#context.staging.encodeResult(job as never, result))
     run.completion = { result }
     return statement
+  }
+
+  onStored(statements: readonly WrittenStatement[]): void {
+    for (const statement of statements) {
+      const run = this.#running.get(completedToken(statement) ?? '')
+      if (run !== undefined) run.isStored = true
+    }
   }
 
   /** Returns the handler that the queue gets. */
@@ -65,6 +78,7 @@ export class JobRuns<T, R> {
 
     const run: Run<R> = { row }
     this.#runs.set(job, run)
+    this.#running.set(row.token, run)
     let result: unknown
     try {
       result = await handler(job)
@@ -72,11 +86,22 @@ export class JobRuns<T, R> {
       const done = await table.findDone(row).catch(() => undefined) // otherwise the next attempt finds it
       if (done === undefined) throw error
       return this.#resultOf(done)
+    } finally {
+      if (this.#running.get(row.token) === run) this.#running.delete(row.token)
     }
-    if (run.completion !== undefined) return run.completion.result === undefined ? result : run.completion.result
+    if (run.completion !== undefined) {
+      if (run.isStored !== true) await this.#assertCompleted(row)
+      return run.completion.result === undefined ? result : run.completion.result
+    }
     // A handler that returns because its attempt has ended has not done its job.
     if (!job.signal.aborted) await this.#completeAlone(job, result as R)
     return result
+  }
+
+  /** Fails the attempt if its row is unfinished. The queue would otherwise complete a job that has had no effect. */
+  async #assertCompleted(row: Row): Promise<void> {
+    const state = (await this.#find(row))?.state
+    if (state === 'open' || state === 'restored') throw new MosaikError('ERR_INVALID_OPTION', NOT_COMMITTED)
   }
 
   /** Marks the row of a handler that has no transaction. If that fails, the sweep finds the job completed. */

@@ -4,11 +4,9 @@ import { logOnly, metricsScope } from '@mosaik/core/internal'
 import { hasCode, type OutboxContext } from './context.ts'
 import type { Relay } from './relay.ts'
 import { RowSweep } from './sweep.ts'
-import type { Survey } from './table.ts'
+import { LATE_MS, type Survey } from './table.ts'
 
 const POLL_MS = 5_000
-/** A row that has waited for this time causes a warning. */
-const LATE_MS = 30_000
 
 /** Runs until the outbox or its SQL group closes. Never rejects. */
 export async function poll(context: OutboxContext, relay: Relay): Promise<void> {
@@ -37,6 +35,7 @@ export async function poll(context: OutboxContext, relay: Relay): Promise<void> 
       waitSeconds.set(survey.waitMs / 1_000)
       staging.report({ waiting: survey.waiting, rejected: survey.rejected, waitMs: survey.waitMs })
       warnOfBacklog(context, survey, relay.failure)
+      warnOfUnknownQueues(context, survey.untouched)
       if (survey.isBehind) relay.wake()
       if (canSweep) {
         isSweeping = true
@@ -68,4 +67,11 @@ function warnOfBacklog({ cursors, warn }: OutboxContext, { waiting, rejected, wa
       rejected,
       logOnly(error),
     )
+}
+
+/** A queue without a cursor has never been given a row. */
+function warnOfUnknownQueues({ name, cursors, warn }: OutboxContext, untouched: readonly string[]): void {
+  const unknown = untouched.find((other) => other !== name && !cursors.has(other))
+  if (cursors.isOnline && unknown !== undefined)
+    warn('shares mosaik_jobs with rows for the queue %j, which no outbox takes; correct their column queue, or open that outbox', unknown)
 }

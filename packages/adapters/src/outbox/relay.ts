@@ -122,7 +122,7 @@ export class Relay {
       return false
     })
     if (isOvertaken) await this.#giveWay(db.endpoint.clock.monotonic() - began)
-    return isOvertaken || !page.isLast
+    return isOvertaken || !page.isLast || errors.size > 0
   }
 
   /**
@@ -139,12 +139,14 @@ export class Relay {
     }
   }
 
-  /** The cursor's row is never deleted, so without it one of the two groups has gone back in time. All open rows are due again. */
+  /** The outbox never deletes the cursor's row, so without it one of the two groups may have gone back in time. All open rows are due again. */
   async #startOver(lost: OutboxCursor): Promise<void> {
     const { name, cursors, table, warn } = this.#context
     if ((await cursors.fetch(name))?.token !== lost.token) return
-    warn('hands its unfinished jobs over again, because the SQL database or the queue was restored')
-    await table.markRestored()
+    const isQueueRestored = lost.seq === 0 // see `prepareOutboxRewind`
+    const cause = isQueueRestored ? 'the queue was restored' : 'its last row is gone, after a restore of SQL or a deletion'
+    warn(`hands its unfinished jobs over again, because ${cause}`)
+    await table.markRestored(isQueueRestored)
     await cursors.update(name, (cursor) => (cursor?.token === lost.token ? undefined : cursor))
   }
 }

@@ -6,6 +6,8 @@ import type { JobStatement, OutboxSql } from './types.ts'
 export const MAX_BYTES = 1_048_576
 /** Maximum number of rows in one read or change. */
 export const PAGE_ROWS = 256
+/** A row that has waited for this time causes a warning. */
+export const LATE_MS = 30_000
 export const IS_UNFINISHED = "state NOT IN ('done', 'dropped')"
 
 /** The backlog's counts stop here, so that a long outage does not slow down the replicas. */
@@ -64,6 +66,8 @@ export interface Survey extends OutboxBacklog {
   readonly error: string | null
   /** Whether there are rows after the cursor, or its row is missing. */
   readonly isBehind: boolean
+  /** The queues of the whole table that have a late row, and no finished one. */
+  readonly untouched: readonly string[]
   readonly pages: Readonly<Record<RowState, Page>>
 }
 
@@ -89,6 +93,15 @@ const BACKLOG = `SELECT (SELECT count(*) FROM (SELECT 1 ${WAITING} LIMIT ${MAX_C
   (SELECT max(0.0, ${NOW} - CAST(since AS REAL)) ${WAITING}) AS waitMs,
   (SELECT error ${REJECTED}) AS error,
   coalesce((SELECT token FROM mosaik_jobs WHERE queue = ?1 ORDER BY seq DESC), '') != ?3 AS isBehind`
+/** An operator may delete a rejected row, so the cursor gets another one on which it can stay. */
+const AFTER_REJECTED = `INSERT INTO mosaik_jobs (queue, state) SELECT ?1, 'done'
+  WHERE (SELECT state FROM mosaik_jobs WHERE queue = ?1 ORDER BY seq DESC) = 'rejected'`
+/** Selects the queues that have an old row, and no finished one. It takes one step through the index for each queue. */
+const UNTOUCHED_QUEUES = `WITH RECURSIVE queues (name) AS (
+  SELECT min(queue) FROM mosaik_jobs
+  UNION ALL SELECT (SELECT min(queue) FROM mosaik_jobs WHERE queue > name) FROM queues WHERE name IS NOT NULL LIMIT ${PAGE_ROWS}
+) SELECT name FROM queues WHERE NOT EXISTS (SELECT 1 FROM mosaik_jobs WHERE queue = name AND state = 'done')
+  AND (SELECT since FROM mosaik_jobs WHERE queue = name ORDER BY seq) < ${NOW} - ${LATE_MS}`
 /** What else a row must meet before the sweep looks at it. */
 const IS_DUE: Readonly<Record<RowState, string>> = {
   done: 'true',
@@ -143,7 +156,8 @@ export class JobTable {
   /** Reads the backlog and a page of each state, in one call. `after` has the `seq` after which each page begins. */
   async survey(cursor: OutboxCursor = NO_CURSOR, after: Readonly<Record<RowState, number>>): Promise<Survey> {
     const pages = ROW_STATES.map((state) => this.#pageQuery(cursor, state, after[state]))
-    const [backlog, ...results] = await this.#sql.batch([[BACKLOG, [this.#queue, cursor.seq, cursor.token]], ...pages])
+    const backlogQuery: Query = [BACKLOG, [this.#queue, cursor.seq, cursor.token]]
+    const [backlog, untouched, ...results] = await this.#sql.batch([backlogQuery, [UNTOUCHED_QUEUES, []], ...pages])
     const { waiting, rejected, waitMs, error, isBehind } = (backlog?.rows[0] ?? {}) as Cells
     return {
       waiting: Number(waiting),
@@ -151,6 +165,7 @@ export class JobTable {
       waitMs: Number(waitMs),
       error: error as string | null,
       isBehind: Number(isBehind) === 1,
+      untouched: untouched?.rows.map((row) => (row as Cells)['name'] as string) ?? [],
       pages: Object.fromEntries(results.map(({ rows }, i) => [ROW_STATES[i], pageOf(rows.map(rowOf), PAGE_ROWS)])) as Survey['pages'],
     }
   }
@@ -185,7 +200,8 @@ export class JobTable {
 
   async reject(errors: ReadonlyMap<Row, string>): Promise<void> {
     const sql = `UPDATE mosaik_jobs SET state = 'rejected', error = ? WHERE seq = ? AND token = ? AND ${IS_UNFINISHED}`
-    await this.#sql.batch(Array.from(errors, ([{ seq, token }, error]): Query => [sql, [error.slice(0, MAX_ERROR), seq, token]]))
+    const marks = Array.from(errors, ([{ seq, token }, error]): Query => [sql, [error.slice(0, MAX_ERROR), seq, token]])
+    await this.#sql.batch([...marks, [AFTER_REJECTED, [this.#queue]]])
   }
 
   /** Returns the number of rows that have changed. `rows` must not be empty, and must be in order. */
@@ -199,10 +215,11 @@ export class JobTable {
     return result?.rowsAffected ?? 0
   }
 
-  /** Marks the rows whose jobs a restore may have lost, or may show as completed. */
-  async markRestored(): Promise<void> {
+  /** Marks the rows whose jobs a restore may have lost, or may show as completed. Only a restore of the queue drops rows wrongly. */
+  async markRestored(isQueueRestored: boolean): Promise<void> {
+    const isDue = isQueueRestored ? `state = 'open' OR state = 'dropped' AND since > ${NOW} - ${RESTORE_MS}` : "state = 'open'"
     const sql = `UPDATE mosaik_jobs SET state = 'restored' WHERE seq IN (
-      SELECT seq FROM mosaik_jobs WHERE queue = ? AND seq > ? AND (state = 'open' OR state = 'dropped' AND since > ${NOW} - ${RESTORE_MS})
+      SELECT seq FROM mosaik_jobs WHERE queue = ? AND seq > ? AND (${isDue})
       ORDER BY seq LIMIT ${PAGE_ROWS}) RETURNING ${ROW}`
     let rows: readonly Row[] = []
     do rows = await this.#rows([sql, [this.#queue, Math.max(0, ...rows.map(({ seq }) => seq))]])

@@ -216,6 +216,28 @@ describe('adding', () => {
       expect(await statesIn(other.sql)).toEqual(['done'])
     }))
 
+  it('hands over what another release has added with a wider schema, as add would', () =>
+    inShop(async ({ pod, other, replica, wait, logged }) => {
+      await outboxOf(replica, Small)
+      const closed = await outboxOf(pod)
+      await closed.close()
+      await pod.sql.batch([20, 1, 30].map((n) => closed.toAdd({ n }, { key: 'one' })))
+      await wait(6_000)
+      const { started } = record(other.sql, await outboxOf(other))
+      await wait(6_000)
+      expect(started).toEqual([20, 1, 30])
+      expect(logged).not.toContainEqual(expect.stringContaining('do not fit'))
+    }))
+
+  it('warns of rows for a queue that no outbox takes', () =>
+    inShop(async ({ pod, sql, wait, logged }) => {
+      await outboxOf(pod)
+      const later = await outboxOf(pod, defineWorkQueue('later'))
+      await sql.batch([later.toAdd({ n: 1 }, { delay: '1h' }), "INSERT INTO mosaik_jobs (queue, data) VALUES ('mials', '1')"])
+      await wait(36_000)
+      expect(new Set(logged.flatMap((line) => /rows for the queue \W*(\w+)/.exec(line)?.[1] ?? []))).toEqual(new Set(['mials']))
+    }))
+
   it('keeps two versions of a queue apart, with any intMode', () =>
     inShop(async ({ add, wait }) => {
       const pod = await add('z')
@@ -260,6 +282,31 @@ describe('completing', () => {
       mails.work(handle, { timeout: '1s' })
       await sql.execute(mails.toAdd({ n: 1 }))
       await wait(5_000)
+      expect(await effectsIn(sql)).toEqual([1])
+    }))
+
+  it('fails the attempt of a handler that returns without its commit', () =>
+    inShop(async ({ pod, sql, wait }) => {
+      const mails = await outboxOf(pod)
+      const queue = dbOf(pod).writer(Mails)
+      mails.work(async (job) => {
+        using transaction = await sql.transaction()
+        await transaction.batch(['INSERT INTO effects VALUES (1)', mails.toComplete(job)])
+      })
+      await sql.execute(mails.toAdd({ n: 1 }, { attempts: 1 }))
+      await wait(1_000)
+      expect(JSON.stringify([...queue.jobs()])).toMatch(/"failed".*has not committed/)
+    }))
+
+  it('reads a row only once if the handler commits', () =>
+    inShop(async ({ pod, sql, wait }) => {
+      const mails = await outboxOf(pod)
+      await sql.execute(mails.toAdd({ n: 1 }))
+      await wait(100)
+      const reads = vi.spyOn(sql.group, 'query')
+      record(sql, mails)
+      await wait(1_000)
+      expect(reads).toHaveBeenCalledOnce()
       expect(await effectsIn(sql)).toEqual([1])
     }))
 
@@ -328,12 +375,30 @@ describe('the table', () => {
       const { started } = record(sql, mails)
       await wait(11_000)
       expect(await statesIn(sql)).toEqual(['dropped', 'dropped'])
-      expect(logged).toContainEqual(expect.stringContaining('2 jobs that have left the queue unfinished'))
+      expect(logged).toContainEqual(expect.stringContaining('2 jobs that have left the queue with unfinished rows'))
       await sql.execute('UPDATE mosaik_jobs SET since = since - 86400000')
       await wait(6_000)
       expect(await statesIn(sql)).toEqual(['dropped'])
       expect(started).toEqual([])
     }))
+
+  it.each([
+    ['a rejected row, at once', 0, "state = 'rejected'"],
+    ['its last row', 20_000, 'seq > 1'],
+  ])('leaves a removed job removed after the deletion of %s', (_, ms, where) =>
+    inShop(async ({ pod, sql, wait }) => {
+      const mails = await outboxOf(pod, Small)
+      await sql.batch([mails.toAdd({ n: 1 }), insert('{"n":20}')])
+      await wait(100)
+      await dbOf(pod).writer(Small).removeAll({ state: 'waiting' })
+      await wait(ms)
+      await sql.execute(`DELETE FROM mosaik_jobs WHERE ${where}`)
+      const { started } = record(sql, mails)
+      await sql.execute(mails.toAdd({ n: 2 }))
+      await wait(20_000)
+      expect(started).toEqual([2])
+    }),
+  )
 
   it('is hidden from migrators, and comes back if it is dropped', () =>
     inShop(async ({ pod, sql, wait }) => {

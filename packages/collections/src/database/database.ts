@@ -62,7 +62,9 @@ class CloseTasks {
     return new Promise((resolve) => {
       const cancel = this.#endpoint.clock.after(Math.ceil(timeout), () => {
         if (this.#running.size > 0)
-          this.#endpoint.logger.warn("a task of beforeClose, such as a BullMQ job, has outlasted the close's timeout")
+          this.#endpoint.logger.warn(
+            "a task of beforeClose, such as a BullMQ job or an outbox's last hand-over, has outlasted the close's timeout",
+          )
         this.#running.clear()
         resolve()
       })

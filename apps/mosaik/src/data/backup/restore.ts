@@ -3,6 +3,7 @@ import {
   formatOf,
   holdDatabase,
   lifetimesOf,
+  OutboxCursors,
   packEntries,
   prepareOutboxRewind,
   type SplitSnapshot,
@@ -114,7 +115,8 @@ export async function restoreCollections(
     const hold = holds.use(await abortable(holdDatabase(database), options.signal))
     options = { ...options, signal: AbortSignal.any([options.signal, hold.signal]) }
     const restored = new Set(own.map((each) => `${each.target.definition.options.version} ${each.target.name}`))
-    const others = (await database.fetchList({ signal: options.signal })).filter(({ kind, entries }) => isSavedKind(kind) && entries > 0)
+    const listed = await database.fetchList({ signal: options.signal })
+    const others = listed.filter(({ kind, name, entries }) => isSavedKind(kind) && entries > 0 && name !== OutboxCursors.name)
     options.onOthers?.(others.flatMap(({ name, version }) => (restored.has(`${version} ${name}`) ? [] : [name])))
   }
   const rewinds = await prepareRewinds(steps, options)

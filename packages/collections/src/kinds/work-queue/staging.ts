@@ -61,15 +61,13 @@ export function packJob({ data, isCheckable, metadata, backoff }: PackedJob): Ui
   return canonicalBounded([data, isCheckable, metadata, backoff ?? null] as CanonicalValue, { depth: DATA_LIMITS.depth + 1 })
 }
 
-/** Checks a job against this node's schema. Later releases may append fields to a packed job. */
+/** Checks JSON against this node's schema. A packed job has passed its adder's, as one of `add` has. Later releases may append fields to it. */
 export function unpackJob(staged: StagedJob['data'], { data: element }: JobElements): PackedJob {
   if (typeof staged === 'string') {
     const data = decodeCanonical(canonicalBounded(element.accept(JSON.parse(staged)), DATA_LIMITS))
     return { data, isCheckable: element.typing.schema?.storesRejected !== true, metadata: null, backoff: undefined }
   }
   const [data, isCheckable, metadata, backoff] = fieldsOf(staged)
-  const misfit = isCheckable ? element.typing.schema?.misfit(data) : undefined
-  if (misfit !== undefined) throw new MosaikError('ERR_INVALID_DATUM', misfit)
   return { data, isCheckable, metadata, backoff: backoff ?? undefined }
 }
 

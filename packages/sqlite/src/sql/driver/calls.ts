@@ -58,7 +58,7 @@ export class SqlCalls {
   /** Whether a command has found the group closed. */
   hasEnded = false
   /** Each gets the statements of a write or commit that may have been applied. */
-  readonly writeListeners: Set<(statements: readonly Statement[]) => void> = new Set()
+  readonly writeListeners: Set<(statements: readonly Statement[], outcome: 'stored' | 'unknown') => void> = new Set()
   readonly #client: string
   readonly #told = new Set<Promise<unknown>>()
   /** The writers whose `leave` was lost. */
@@ -96,18 +96,19 @@ export class SqlCalls {
   send(command: SqlCommand): Promise<SqlReply> {
     return this.group.execute(command).then(
       ({ reply }) => {
-        if (typeof reply !== 'string' && reply.failure === undefined) this.#announce(command)
+        if (typeof reply !== 'string' && reply.failure === undefined) this.#announce(command, 'stored')
         return reply
       },
       (error: Error) => {
-        if (MosaikError.is(error, 'ERR_UNKNOWN')) this.#announce(command)
+        if (MosaikError.is(error, 'ERR_UNKNOWN')) this.#announce(command, 'unknown')
         return throwAsSql(error, sizeNote(command))
       },
     )
   }
 
-  #announce([type, , statements]: SqlCommand): void {
-    if (type === 'write' || type === 'commit') for (const listener of this.writeListeners) listener(statements as readonly Statement[])
+  #announce([type, , statements]: SqlCommand, outcome: 'stored' | 'unknown'): void {
+    if (type !== 'write' && type !== 'commit') return
+    for (const listener of this.writeListeners) listener(statements as readonly Statement[], outcome)
   }
 
   /** Sends a command on which no outcome depends. `onEnd` learns whether it was lost for lack of a leader. */
