@@ -8,6 +8,8 @@ import { progress } from './table.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const OUTPUT = join(ROOT, 'bench/dist')
+/** The directory of the built package. */
+export const DIST: string = join(ROOT, 'dist')
 
 /**
  * The roles, bundled as plain JavaScript against a built package `mosaik`. A role can run on it only if its Mosaik
@@ -22,7 +24,7 @@ export interface Build {
 export async function buildCurrent(): Promise<Build> {
   progress('building the package')
   run(ROOT, 'pnpm', 'run', 'prepack')
-  return await buildRoles(join(ROOT, 'dist'))
+  return await buildRoles(DIST)
 }
 
 /** Bundles the roles, because stripping types at run time would add to the start time and memory of every process. */
@@ -36,7 +38,11 @@ async function buildRoles(dist: string): Promise<Build> {
     '@mosaik/sqlite/http': built('sqlite-http.js'),
     '@mosaik/sqlite/testing': built('sqlite-testing.js'),
     '@mosaik/adapters/bullmq': built('adapters-bullmq.js'),
+    '@mosaik/adapters/keyv': built('adapters-keyv.js'),
     '@mosaik/adapters/outbox': built('adapters-outbox.js'),
+    '@mosaik/adapters/rate-limit': built('adapters-rate-limit.js'),
+    '@mosaik/adapters/session': built('adapters-session.js'),
+    '@mosaik/adapters/unstorage': built('adapters-unstorage.js'),
   }
   await build({
     input: SOURCE_ROLES,

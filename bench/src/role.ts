@@ -32,6 +32,7 @@ const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
   'bullmq-worker': () => import('./roles/bullmq-worker.ts'),
   'etcd-locks': () => import('./roles/etcd-locks.ts'),
   'jetstream-log': () => import('./roles/jetstream-log.ts'),
+  sweep: () => import('./roles/sweep.ts'),
 }
 
 const [name = '', options = '{}'] = process.argv.slice(2)
