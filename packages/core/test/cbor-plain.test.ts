@@ -25,6 +25,8 @@ const plain = fc.letrec<{ value: unknown }>((tie) => ({
     { maxDepth: 5, withCrossShrink: true },
     fc.oneof(anyNumber, anyText, fc.boolean(), fc.constantFrom(null, undefined), fc.date(), fc.uint8Array({ maxLength: 300 })),
     fc.array(tie('value'), { maxLength: 6 }),
+    fc.array(tie('value'), { maxLength: 3 }).map((items) => new Set(items)),
+    fc.array(fc.tuple(tie('value'), tie('value')), { maxLength: 2 }).map((entries) => new Map(entries)),
     fc.dictionary(
       anyText.filter((name) => name !== '__proto__'),
       tie('value'),
@@ -88,10 +90,10 @@ describe('the fast path', () => {
     )
   })
 
-  test.each([[1n], [new (class Day extends Date {})(0)], [new Map()], [new Set()], [new Float32Array(1)], [() => 1], [Symbol('x')], [/x/], [new (class Mine {})()], [[1, [2n]]], [{ a: { toJSON: () => 1 } }]])(
+  test.each([[1n], [new (class Day extends Date {})(0)], [new Map([[1n, 1]])], [new Set([1n])], [new Float32Array(1)], [() => 1], [Symbol('x')], [/x/], [new (class Mine {})()], [[1, [2n]]], [{ a: { toJSON: () => 1 } }]])(
     'leaves what is not plain to others: %#', (value) => expect(encodePlain(value)).toBeUndefined()) // prettier-ignore
 
-  test.each([['f93c00'], ['fa3fc00000'], ['1b0000000000000001'], ['c249010000000000000000'], ['9f01ff'], ['a10102'], ['a1695f5f70726f746f5f5f01'], ['d90102' + '80'], ['81'.repeat(65) + '01']])(
+  test.each([['f93c00'], ['fa3fc00000'], ['1b0000000000000001'], ['c249010000000000000000'], ['9f01ff'], ['a10102'], ['a1695f5f70726f746f5f5f01'], ['d90102' + 'a0'], ['81'.repeat(65) + '01']])(
     'and these bytes: %s', (text) => expect(decodePlain(Uint8Array.from(Buffer.from(text, 'hex')))).toBe(OTHER)) // prettier-ignore
 
   test('64 levels, and blocks that end in the middle of a value', () => {

@@ -66,11 +66,15 @@ export class ByteWriter {
    */
   sort(starts: readonly number[], keyEnds: readonly number[]): boolean {
     const bytes = this.#bytes
+    const view = this.#view
     // No CBOR item is a prefix of another, so two keys differ before either ends, or are equal.
     const compare = (a: number, b: number): number => {
       const end = keyEnds[a] as number
-      for (let i = starts[a] as number, j = starts[b] as number; i < end; i++, j++)
-        if (bytes[i] !== bytes[j]) return (bytes[i] as number) - (bytes[j] as number)
+      let i = starts[a] as number
+      let j = starts[b] as number
+      // Keys often share a prefix, which is passed in words.
+      for (; i + 4 <= end && j + 4 <= bytes.length && view.getInt32(i) === view.getInt32(j); i += 4) j += 4
+      for (; i < end; i++, j++) if (bytes[i] !== bytes[j]) return (bytes[i] as number) - (bytes[j] as number)
       return 0
     }
     if (starts.every((_, i) => i === 0 || compare(i - 1, i) < 0)) return true

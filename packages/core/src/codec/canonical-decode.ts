@@ -4,13 +4,11 @@ import { CANONICAL_BIGINT_BYTES, CANONICAL_DEPTH, type CanonicalLimits, type Can
 import { dateOfSeconds } from './dates.ts'
 import { Encoded, isScalarHead, type Layout } from './encoded.ts'
 import { MAX_SHORT_TEXT, shortName, shortText } from './short-text.ts'
+import { TAG_DATE, TAG_MAP, TAG_SET } from './tags.ts'
 import { typedArrayOf } from './typed-arrays.ts'
 
-const TAG_DATE = 1
 const TAG_POSITIVE = 2
 const TAG_NEGATIVE = 3
-const TAG_SET = 258
-const TAG_MAP = 259
 
 const TEXT = 0x60
 /** Arguments below this are part of the head. This one says that a byte follows. */

@@ -2,12 +2,10 @@ import { ByteWriter } from './byte-writer.ts'
 import { checkPropertyName, checkText, dataForm, NotData, Sequence } from './data-form.ts'
 import { millisecondsOfDate } from './dates.ts'
 import { TooDeep } from './explain.ts'
+import { TAG_DATE, TAG_MAP, TAG_SET } from './tags.ts'
 import { type TypedArray, typedArrayBytes, typedArrayTag } from './typed-arrays.ts'
 
 const MAX_DEPTH = 64
-const TAG_DATE = 1
-const TAG_SET = 258
-const TAG_MAP = 259
 const UINT32_END = 2 ** 32
 const UINT64_END = 1n << 64n
 const BIGINT_END = 1n << 512n

@@ -115,9 +115,9 @@ describe.each(ENCODERS)('%s has the bytes and refusals of the previous release',
     }
   })
 
-  test('for a Date at the deepest levels', () => {
-    let value = new Date(1_000)
-    for (let depth = 0; depth < 66; depth++) judge((value = [value]))
+  test('for a tag at the deepest levels', () => {
+    for (let value of [new Date(1_000), new Set([[]]), new Map([[1, new Date(1)]]), new Map()])
+      for (let depth = 0; depth < 66; depth++) judge((value = [value]))
   })
 
   test('for an iterator that calls the encoder', () => {
@@ -142,11 +142,14 @@ test.each([false, true])('cbor({ compatible: %s }) decodes what the previous rel
     fc.property(dated, (value) => judge(cbor().encode(value))),
     RUNS,
   )
-  const tagged = fc.tuple(fc.constantFrom(0, 62, 63, 64), fc.constantFrom(0x1a, 0xfb, 0x01, 0x3a, 0x61), fc.uint8Array({ maxLength: 9 }))
-  fc.assert(
-    fc.property(tagged, ([depth, head, rest]) => judge(Uint8Array.of(...Array(depth).fill(0x81), 0xc1, head, ...rest))),
-    RUNS,
+  const tag = fc.constantFrom([0xc1], [0xd9, 1, 2], [0xd9, 1, 3])
+  const byte = fc.constantFrom(0, 1, 0x1a, 0x3a, 0x61, 0x80, 0x81, 0x82, 0xa0, 0xa1, 0xf7, 0xfb)
+  const content = fc.oneof(
+    fc.array(byte, { maxLength: 5 }),
+    fc.constantFrom([0x80], [0xa0], [0x81, 0x80], [0xa1, 1, 0xa0], [0x1a, 0, 0, 0, 1], [0xa2, 1, 1, 1, 2]),
   )
+  const nested = (depth, head, rest) => judge(Uint8Array.of(...Array(depth).fill(0x81), ...head, ...rest))
+  fc.assert(fc.property(fc.constantFrom(0, 61, 62, 63, 64), tag, content, nested), RUNS)
 })
 
 test('stored data is completed and compared as in the previous release (property)', () => {
