@@ -1,6 +1,7 @@
 import { type MosaikError, sleep } from '@mosaik/core'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { WorkLoop } from '../../src/index.ts'
+import { SortedTree } from '../../src/logic/structures/sorted-tree.ts'
 import { append, collect, type Member, members, metric, ordersOf, textOf } from './topic-kit.ts'
 import { CollectionWorld, outcome } from './world.ts'
 
@@ -28,6 +29,28 @@ function consume({ node, topic }: Pick<Member, 'node' | 'topic'>, ms = 0, option
 }
 
 describe('a consumer', () => {
+  it('that waits at the end costs nothing when another cursor moves, and still notices its own', async () => {
+    await using world = new CollectionWorld('idle')
+    const [a] = await members(world, 1)
+    await append(world, a.topic, 'a')
+    const consumer = consume(a)
+    for (let i = 0; i < 100; i++) a.topic.consume(`idle ${i}`, () => {})
+    await world.pass(1_000)
+    {
+      using lookups = vi.spyOn(SortedTree.prototype, 'get')
+      await world.run(a.topic.seek('other', 0))
+      expect(lookups.mock.calls.length).toBeGreaterThan(0)
+      expect(lookups.mock.calls.length).toBeLessThan(50)
+    }
+    await world.run(a.topic.seek('c', 0))
+    await world.pass(100)
+    expect(consumer.seen()).toBe('0a 0a')
+    await world.pass(1_000)
+    await append(world, a.topic, 'b')
+    await world.pass(100)
+    expect(consumer.seen()).toBe('0a 0a 1b')
+  })
+
   it('gets one entry at a time and in order, and its cursor is stored within 1 s', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('order')
     const [a, b] = await members(world, 3)

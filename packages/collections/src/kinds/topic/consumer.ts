@@ -2,6 +2,7 @@ import { createWatch, type Duration, MosaikError, shortId, uniqueId } from '@mos
 import { Alarm, check, closedError, timeSlice } from '@mosaik/core/internal'
 import type { LineageId } from '@mosaik/raft'
 import { keyText } from '../../logic/keys/key-text.ts'
+import type { ConsumerWakeups, WokenConsumer } from './consumer-wakeups.ts'
 import { MAX_CURSORS, type TopicCursor, type TopicState } from './state.ts'
 import type { WorkLoop } from '../../types/retention.ts'
 import type { TopicConsumeOptions, TopicEntry } from './types.ts'
@@ -26,6 +27,7 @@ export type EntryHandler<T> = (entry: TopicEntry<T> & { readonly signal: AbortSi
 
 export interface ConsumerInit<T> {
   readonly replica: LocalCopy<TopicState<T>>
+  readonly wakeups: ConsumerWakeups<T>
   readonly cursor: string
   readonly from: number | undefined
   readonly handler: EntryHandler<T>
@@ -118,6 +120,9 @@ export class TopicConsumer<T> implements WorkLoop {
   readonly #ended = new AbortController()
   readonly #wakeAlarm: Alarm
   readonly #storeAlarm: Alarm
+  readonly #woken: WokenConsumer
+  /** The position of the entry for which the consumer waits in its turn. */
+  #awaited: number | undefined
   #from: number | undefined
   /** The replica's `drops` when it was first current. `#from` does not apply to a topic that is created after a drop. */
   #drops: number | undefined
@@ -139,7 +144,8 @@ export class TopicConsumer<T> implements WorkLoop {
     this.#from = init.from
     this.#wakeAlarm = new Alarm(replica.clock, this.#ended.signal, () => this.#wake())
     this.#storeAlarm = new Alarm(replica.clock, this.#ended.signal, () => this.#storeProgress())
-    replica.listen(() => this.#onChange(), this.#ended.signal)
+    this.#woken = { key: this.#key, onChange: () => this.#onChange() }
+    init.wakeups.add(this.#woken)
     // `from` was a position in the lineage that has ended. In the other lineage, it could lie behind unseen entries.
     replica.onReplaced((cause) => {
       if (cause !== 'superseded') return
@@ -272,7 +278,7 @@ export class TopicConsumer<T> implements WorkLoop {
         turn.failures = 0
       }
       if (!hasArrived(next) || replica.isHeld) {
-        await this.#until(() => (hasArrived(next) && !replica.isHeld) || isMoved() || isOver())
+        await this.#awaitEntry(next, () => (hasArrived(next) && !replica.isHeld) || isMoved() || isOver())
         continue
       }
       this.#isHandling = this.#hasSeenEntries = true
@@ -298,10 +304,22 @@ export class TopicConsumer<T> implements WorkLoop {
     turn.commands.abort()
   }
 
-  #onChange(): void {
+  async #awaitEntry(position: number, isDone: () => boolean): Promise<void> {
+    this.#awaited = position
+    try {
+      await this.#until(isDone)
+    } finally {
+      this.#awaited = undefined
+      this.#init.wakeups.rouse(this.#woken)
+    }
+  }
+
+  /** See `WokenConsumer`. */
+  #onChange(): boolean {
     // A position means something else in another lineage, so it must not be stored there.
     if (this.#turn !== undefined && this.#turn.lineage !== this.#init.replica.log.lineage) this.#turn.commands.abort()
     this.#wake()
+    return this.#awaited !== undefined && this.#awaited >= this.#state.log.end
   }
 
   #storeProgress(): void {
@@ -333,6 +351,7 @@ export class TopicConsumer<T> implements WorkLoop {
     void released.then(() => {
       this.#turn?.commands.abort()
       this.#ended.abort()
+      this.#init.wakeups.delete(this.#woken)
       this.#init.ended()
     })
   }
