@@ -81,6 +81,7 @@ async function filledReplica(rig: Rig, n: number): Promise<Network> {
 /** The calls that go to the group, and that every handle has. */
 async function callsOnMap(sheet: Sheet, db: Database, map: MapWriter<string, unknown>, n: number): Promise<void> {
   const anyKey = (i: number): string => key(pick(i, n))
+  const counters = map as unknown as MapWriter<string, number>
   const counter = (i: number): string => `zähler/${i % 100}`
   await sheet.calls('set', CALLS, (i) => map.set(anyKey(i), order(i)), { redis: (i) => ['SET', anyKey(i), order(i)] })
   await sheet.calls('set with ttl', CALLS, (i) => map.set(anyKey(i), order(i), { ttl: '1h' }), {
@@ -92,7 +93,7 @@ async function callsOnMap(sheet: Sheet, db: Database, map: MapWriter<string, unk
   await sheet.calls('fetchRange of 20', 100, (i) => map.fetchRange({ prefix: folder(pick(i, n)), limit: 20 }))
   await sheet.calls('compareExchange', CALLS, (i) => map.compareExchange(anyKey(i), order(i), order(i + 1)))
   await sheet.calls('update', CALLS, (i) => map.update(anyKey(i), (old) => changed(old, { isPaid: true })))
-  await sheet.calls('increment', CALLS, (i) => map.increment(counter(i)), { redis: (i) => ['INCR', counter(i)] })
+  await sheet.calls('increment', CALLS, (i) => counters.increment(counter(i)), { redis: (i) => ['INCR', counter(i)] })
   await sheet.calls('expire', CALLS, (i) => map.expire(anyKey(i), '1h'), { redis: (i) => ['EXPIRE', anyKey(i), 3_600] })
   await sheet.calls('transaction on 5 keys', 200, (i) =>
     db.transaction((tx) => {
