@@ -24,7 +24,7 @@ export function conditionOfMember(member: GroupMember): GroupCondition {
   return { state: isLoading ? 'loading' : 'waiting', reason, ...member.excuse.describe() }
 }
 
-/** Covers SQLite, whose leader limits the commands. The collections judge their own room, and other machines refuse nothing. */
+/** Covers the machines whose leader limits the commands. The collections judge their own room, and other machines refuse nothing. */
 function conditionOfRoom({ snapshots, leadership }: GroupMember): GroupCondition {
   const disk = snapshots.room.hasPages && leadership.fullVoter !== undefined ? leadership.fullDisk() : undefined
   return disk === undefined ? SERVING : { state: 'full', reason: disk.cause }

@@ -182,7 +182,11 @@ it.each(['differs', 'has no row'])('an index entry that %s fails only its calls,
     await expect(cluster.read(member, "SELECT name FROM users WHERE email = 'user7@example.org'")).rejects.toThrow('malformed')
     await cluster.write(member, 'INSERT INTO t VALUES (2)')
   }
-  await expect(cluster.write(member, REMOVE)).rejects.toMatchObject({ code: 'ERR_HANDLER_FAILED', cause: { errcode: 779 } })
+  // The text is part of a stored reply.
+  const message = expect.stringMatching(
+    /nothing\. If an index is stale, run REINDEX, or for a search index its command 'rebuild', and otherwise restore a backup$/,
+  )
+  await expect(cluster.write(member, REMOVE)).rejects.toMatchObject({ code: 'ERR_HANDLER_FAILED', message, cause: { errcode: 779 } })
   await cluster.write(other, 'REINDEX')
   await cluster.write(member, REMOVE)
   await cluster.pass('5s')

@@ -22,7 +22,7 @@ function catching(sql) {
 /** Opens a machine that has the triggers of level 6. */
 function risen(schema) {
   const machine = opened(schema)
-  machine.levelHooks.useRowSum(true)
+  machine.levelHooks.onLevel({ level: 6 }, 5)
   return machine
 }
 

@@ -2,14 +2,14 @@
 import { majorityOf } from './configuration.ts'
 import { bytesOfRoom, DISK, MAX_RESERVE, type Shortage } from './disk-use.ts'
 import { findFullDisk, findFullVoter } from './full-voters.ts'
-import { SQLITE_LEVEL } from './level.ts'
+import { LEVEL_OF_RELEASE } from './level.ts'
 import type { State } from './state.ts'
 
 /** A change takes room in the write-ahead log, in the file or its undo journal, and in the digest's table. The rest is a margin. */
 const ROOM_PER_BYTE = 4
 /** Rows can be deleted on any volume. */
 const MIN_LIMIT = 64 * 1024
-/** Below `SQLITE_LEVEL`, any limit also refuses the statements above this size. */
+/** Below the level of release 0.11, any limit also refuses the commands above this size. */
 const MAX_EARLY_LIMIT = MAX_RESERVE / 2
 
 export interface CommandRoom {
@@ -21,7 +21,7 @@ export interface CommandRoom {
 export function commandRoomOf(s: Readonly<State>, level: number): CommandRoom {
   const isFull = findFullVoter(s) !== undefined && findFullDisk(s) !== undefined
   const isShort = s.diskUse >= DISK.short
-  const isEarly = level < SQLITE_LEVEL
+  const isEarly = level < LEVEL_OF_RELEASE['0.11']
   // A voter that is full must live through the command too, although the others may have room.
   const cap = isFull || (isEarly && isShort) ? (s.diskReserve ?? MAX_RESERVE) / 2 : Infinity
   const maxBytes = Math.floor(Math.min(cap, Math.max(MIN_LIMIT, roomOfMajority(s) / ROOM_PER_BYTE)))

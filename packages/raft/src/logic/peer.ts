@@ -22,7 +22,7 @@ export interface PeerStatus {
   readonly memoryUse?: MemoryUse
   /** Releases up to 0.6 do not announce it. */
   readonly diskUse?: DiskUse
-  /** The room for a command on the member's volume. Only SQLite announces it, since release 0.11. */
+  /** The room for a command on the member's volume. Only a machine with `levelHooks` announces it, since release 0.11. */
   readonly diskRoom?: RoomStep | undefined
 }
 

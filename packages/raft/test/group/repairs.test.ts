@@ -157,7 +157,7 @@ it.each([1, 3])(
   async (members) => {
     const { cluster, leader } = await start({ members })
     for (const { file } of cluster.members) Object.assign(file, { damage: 'apply', isStale: true })
-    const failed = { code: 'ERR_HANDLER_FAILED', message: expect.stringContaining('REINDEX') }
+    const failed = { code: 'ERR_HANDLER_FAILED', message: expect.stringContaining('repair the state') }
     await expect(cluster.run(leader.group.execute('here'))).rejects.toMatchObject(failed)
     for (const member of cluster.members) await cluster.restart(member)
     expect((await cluster.run(leader.group.execute('elsewhere'))).reply).toBe(4)
@@ -197,7 +197,7 @@ it('a query that meets damage in a file that passes its check fails alone', { ta
   await expect(group.query(null, { consistency: 'weak' })).rejects.toThrow('malformed')
   await cluster.run(leader.group.execute('next'))
   await cluster.pass('10s')
-  expect([file.installs, groups.unready(), logged.filter((line) => line.includes('REINDEX')).length]).toEqual([0, [], 1])
+  expect([file.installs, groups.unready(), logged.filter((line) => line.includes('repair the state')).length]).toEqual([0, [], 1])
 })
 
 it.each([

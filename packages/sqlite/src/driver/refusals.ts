@@ -111,6 +111,8 @@ function noRoom(why: string): MosaikError {
   })
 }
 
+export const meansFull = ({ code, errcode }: { code?: unknown; errcode?: unknown }): boolean =>
+  code === 'ERR_FULL' && errcode === SQLITE_FULL
 export const noGrowth = (): MosaikError => noRoom('are full, and the command would add data; delete rows')
 export const tooMuchGrowth = (bytes: number, canSplit: boolean): MosaikError =>
   noRoom(`lack room for the write, which adds ${bytes} bytes to the file; ${canSplit ? 'split it' : 'delete rows first'}`)

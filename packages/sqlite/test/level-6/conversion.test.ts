@@ -152,8 +152,8 @@ describe('a member of a group at level 5', { tags: ['slow'] }, () => {
     let isHeld = true
     const cluster = await startCluster(() => {
       const machine = sqlMachine('CREATE TABLE t (v)')
-      const { isUnconverted } = machine.levelHooks
-      machine.levelHooks.isUnconverted = () => isHeld || isUnconverted()
+      const { maxLevel } = machine.levelHooks
+      machine.levelHooks.maxLevel = () => (isHeld ? 5 : maxLevel())
       return machine
     })
     const [odd, ...others] = cluster.members

@@ -72,7 +72,7 @@ export async function started(directory: string, machine = sqlMachine('')) {
 
 /** Raises a member to level 6, and stores both sums. */
 export async function risen(member: Member): Promise<Member> {
-  member.hooks.useRowSum(true)
+  member.hooks.onLevel({ level: 6 }, 5)
   member.save()
   await member.hooks.addPageSum(AT_ONCE)
   member.save()

@@ -69,7 +69,7 @@ it(
   async () => {
     const member = await started(dirname(foreignFile(`CREATE TABLE t (v); ${manyRows(10_000)}`)))
     expect(member.hooks.addPageSum(ON_THREAD)).toBeUndefined()
-    member.hooks.useRowSum(true)
+    member.hooks.onLevel({ level: 6 }, 5)
     member.save()
     let isSummed = false
     const summing = member.hooks.addPageSum(ON_THREAD).then(() => (isSummed = true))

@@ -229,7 +229,7 @@ function lone() {
   let index = 0
   const apply = (command, terms) => machine.apply(command, { index: ++index, now: 0, seed: '', level: 6, ...terms })
   machine.recover(directory)
-  machine.levelHooks.useRowSum(true)
+  machine.levelHooks.onLevel({ level: 6 }, 5)
   apply(['script', ['a', 1], OLD.split(';').map((sql) => [sql, [], 0, ''])])
   machine.checkpoint(Uint8Array.of(1))
   onTestFinished(() => machine.close())

@@ -2,9 +2,6 @@ import { logOnly } from '@mosaik/core/internal'
 import type { FileWork, LevelHooks } from '../../disk-machine.ts'
 import type { DriverContext } from '../context.ts'
 
-const CONVERTS = 'this member converts its SQLite file for level 6, which needs room for a copy, and a few seconds for each GiB'
-const UNCONVERTED =
-  'this member serves its SQLite file unconverted, and keeps the group at level 5, because %s. It tries again at its next start'
 const NO_SUM = 'this member cannot add up the pages of its file, so no check finds a flipped bit there yet. It tries again later: %s'
 /** Time after which a member tries again to add up its pages, ms. */
 const RETRY_MS = 600_000
@@ -14,7 +11,7 @@ export function fileWork({ env }: DriverContext, signal: AbortSignal): FileWork 
   return { signal, mustBlock: env.store.location?.disk.realDirectory !== undefined }
 }
 
-/** Does the work on a whole file that `ROW_SUM_LEVEL` needs once: its conversion, and its first page sum. */
+/** Does the work on a whole file that a level needs once: its conversion, and its first page sum. */
 export class Conversion {
   /** Says why the member waits, while it converts. */
   whyBusy: string | undefined
@@ -32,10 +29,11 @@ export class Conversion {
     try {
       const converting = machine.levelHooks?.convert?.(what, fileWork(this.#context, signal))
       if (converting === undefined) return
-      logger.info(CONVERTS)
-      this.whyBusy = CONVERTS
+      const { converts, unconverted } = (machine.levelHooks as Required<LevelHooks>).advice
+      logger.info(converts)
+      this.whyBusy = converts
       const obstacle = await converting.finally(() => (this.whyBusy = undefined))
-      if (obstacle !== undefined) logger.warn(UNCONVERTED, obstacle)
+      if (obstacle !== undefined) logger.warn(unconverted, obstacle)
     } catch (cause) {
       signal.throwIfAborted()
       throw machine.failure('converting its file', cause)

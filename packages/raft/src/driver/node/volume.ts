@@ -131,7 +131,7 @@ export class StoreVolume {
     const isOwn = this.#space !== undefined && areStoresTheCause(this.#space, this.#sum('held'))
     if (use > this.#warned) {
       this.#warned = use
-      this.#logger.warn('SQLite and collections %s with ERR_FULL%s: %s', CONSEQUENCES[use], isOwn ? '' : UNLESS, this.describe())
+      this.#logger.warn('databases and collections %s with ERR_FULL%s: %s', CONSEQUENCES[use], isOwn ? '' : UNLESS, this.describe())
     }
     // Both facts must come from one measurement: once another program's files are gone, the stores are most of what is left.
     const isFullOfStores = isOwn && measured >= DISK.full

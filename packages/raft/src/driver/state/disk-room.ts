@@ -72,7 +72,7 @@ export class DiskRoom implements VolumeUser {
   get needed(): number {
     const { env, state } = this.#context
     const { pageUse } = this.#keeper
-    // A checkpoint writes new pages twice: to SQLite's own log, and to the file.
+    // A checkpoint writes new pages twice: to the machine's own log, and to the file.
     if (pageUse !== undefined) return 2 * pageUse.grown
     const stored = env.store.snapshot?.bytes ?? 0
     const { bytes } = env.machine

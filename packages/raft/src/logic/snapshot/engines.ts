@@ -1,7 +1,7 @@
 import type { State } from '../state.ts'
 
 /**
- * Says that this member and its connected peers run different engines, such as versions of SQLite, if they do. That is then the likely
+ * Says that this member and its connected peers run different engines (`DiskStateMachine.engine`), if they do. That is then the likely
  * cause of differing states, and not the program's `apply`.
  */
 export function explainEngines({ options: { engine }, peers }: Readonly<State>): string | undefined {

@@ -3,7 +3,6 @@ import { check } from '@mosaik/core/internal'
 import { simWorld } from '@mosaik/core/testing'
 import type { SimWorld, Trace } from '@mosaik/core/testing'
 import { isOnDisk } from '../../disk-machine.ts'
-import { ROW_SUM_LEVEL } from '../../logic/level.ts'
 import { GroupHandle } from '../../group.ts'
 import { differenceOf, stateOf } from '../machine-state.ts'
 import { commonLeader, unsettledReasons } from './settled.ts'
@@ -219,8 +218,8 @@ export class SimulatedGroup<M extends AnySimMachine> implements SimGroup<M> {
 }
 
 /** Whether a member has changes that its digest will cover only after the next checkpoint. */
-function awaitsCheckpoint<M extends AnySimMachine>({ group, machine }: SimMember<M>): boolean {
-  return isOnDisk(machine) && group.level >= ROW_SUM_LEVEL && (machine.levelHooks?.changedBytes?.() ?? 0) > 0
+function awaitsCheckpoint<M extends AnySimMachine>({ machine }: SimMember<M>): boolean {
+  return isOnDisk(machine) && machine.levelHooks?.rowSum?.() !== undefined && (machine.levelHooks.changedBytes?.() ?? 0) > 0
 }
 
 /** Returns a function that describes how a member's state differs from the leader's, if it does. */

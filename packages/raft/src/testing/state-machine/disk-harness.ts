@@ -2,6 +2,7 @@ import { type Codec, type Datum, datumCodec } from '@mosaik/core'
 import { simDisk } from '@mosaik/core/testing'
 import type { CheckpointView } from '../../disk-machine.ts'
 import { synchronous } from '../../driver/machine/synchronous.ts'
+import { LEVEL_OF_RELEASE, MAX_LEVEL } from '../../logic/level.ts'
 import type { ApplyContext, SnapshotItem } from '../../types.ts'
 import type { SimDiskMachine, SimMachine } from '../sim-group/types.ts'
 import { History, type StateMachineBuilder, TestedMachine } from './harness.ts'
@@ -166,7 +167,7 @@ export class OpenMachine {
   }
 
   #useLevel(isRise: boolean): void {
-    this.machine.levelHooks?.useRowSum?.(isRise)
+    this.machine.levelHooks?.onLevel?.({ level: MAX_LEVEL }, isRise ? LEVEL_OF_RELEASE['0.13'] : undefined)
   }
 
   get note(): Buffer | undefined {

@@ -195,7 +195,7 @@ export class History {
   }
 }
 
-/** Copies a value, and turns objects without a prototype, such as SQLite's rows, into plain ones. */
+/** Copies a value, and turns objects without a prototype, such as a database's rows, into plain ones. */
 function withPrototypes(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
   const prototype: unknown = Object.getPrototypeOf(value)

@@ -89,7 +89,7 @@ export class DiskRegisterMachine implements Contract {
     const { release, hasVerdicts, hasChecks } = traits
     this.#traits = traits
     this.rulesVersion = release.rulesVersion
-    if (hasVerdicts) this.levelHooks = { begin: () => {}, migrate: (from, to) => this.#migrate(from, to) }
+    if (hasVerdicts) this.levelHooks = { begin: () => {}, onLevel: () => [], migrate: (from, to) => this.#migrate(from, to) }
     if (hasChecks) this.verifyFiles = (what) => this.#verify(what === 'received')
     this.usesTime = registers.usesTime
     this.#registers = registers
