@@ -3,6 +3,7 @@ import type { GroupId } from '@mosaik/core'
 import type { ListedGroupReport, NodeReport } from '@mosaik/inspect'
 import { byName, type NameOf, type ObservedNode, readable } from './observed-node.ts'
 import type { HolderState } from './types.ts'
+import { isFailureOf } from './warning-reasons.ts'
 
 /** Matches the title of a store, such as `group book (17c56f61e2)`. */
 const TITLE = /^(\w+) (.*?)(?: \([0-9a-f]+\))?$/s
@@ -38,7 +39,7 @@ function storesOf({ unopenedStores, warnings }: NodeReport): readonly ListedGrou
   const shown = stores.map(({ directory, title = '' }): ListedGroupReport => {
     const id = directory.match(/[0-9a-f]{64}/g)?.at(-1) as GroupId | undefined
     const [, kind = 'group', name] = TITLE.exec(title) ?? []
-    const hasFailed = id !== undefined && warnings.some(({ text }) => text.startsWith(`${title}: this member has failed`))
+    const hasFailed = id !== undefined && warnings.some((warning) => isFailureOf(warning, title))
     if (!hasFailed) return { id, name, kind, directory, ...unopened }
     // The report does not say whether the group has a machine, and a backup must not assume that it has none.
     return { id, name, kind, role: 'member', state: 'failed', reason: "the node's log says why", machine: 'memory' }

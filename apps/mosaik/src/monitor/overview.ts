@@ -8,18 +8,11 @@ import { byName, type NameOf, namesOf, type ObservedNode, readable, stemOf } fro
 import { storeStates } from './stores.ts'
 import { streamStates } from './streams.ts'
 import type { GroupState, NodeState, Overview, NodeWarning } from './types.ts'
-
-/**
- * Patterns of warnings that are expected while nodes start one after another, or while a node is being replaced. A
- * warning that matches `FINDS_NO_PEER` is hidden once the node has a peer. One that matches `HAS_NO_LEADER` is hidden
- * once all the node's groups have a leader.
- */
-const FINDS_NO_PEER = /^(?:the bootstrap address \S+ cannot be reached|no other node of this network has been found)/
-const HAS_NO_LEADER = /^(?:group|collection) .* waits: |: this client waits: /
+import { hasReason } from './warning-reasons.ts'
 
 /**
  * Returns the warnings of all nodes, the latest first. Warnings about waiting for peers or for a leader are left out
- * once the wait has ended.
+ * once the wait has ended. They are expected while nodes start one after another, or while a node is being replaced.
  */
 function warningsOf(observed: readonly ObservedNode[], nameOf: NameOf): readonly NodeWarning[] {
   const members = new Set(observed.filter(({ isVisitor }) => !isVisitor).map(({ peerId }) => peerId))
@@ -28,7 +21,7 @@ function warningsOf(observed: readonly ObservedNode[], nameOf: NameOf): readonly
     const hasPeers = report.links.some((link) => members.has(link.peerId))
     const hasLeaders = groupListOf(report).every(({ state }) => state !== 'waiting' && state !== 'loading')
     return report.warnings
-      .filter(({ text }) => !(hasPeers && FINDS_NO_PEER.test(text)) && !(hasLeaders && HAS_NO_LEADER.test(text)))
+      .filter((warning) => !(hasPeers && hasReason(warning, 'finds-no-peer')) && !(hasLeaders && hasReason(warning, 'has-no-leader')))
       .map((warning) => ({ ...warning, text: readable(warning.text, nameOf), peerId, name: nameOf(peerId) }))
   })
   return all.toSorted((a, b) => b.lastAt - a.lastAt)

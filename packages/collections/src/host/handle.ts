@@ -2,6 +2,7 @@ import { type CanonicalValue, type ErrorDetail, MosaikError, type StoreId, type 
 import {
   allPending,
   callSite,
+  type CallSite,
   callUser,
   check,
   closedError,
@@ -9,10 +10,11 @@ import {
   explained,
   located,
   mustAwait,
+  reasonOfError,
   showAs,
   waitNames,
   warnUnknownOptions,
-  type CallSite,
+  withReason,
 } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import type { KindRemote } from '../kinds/remote.ts'
@@ -512,5 +514,5 @@ export function attachInput(error: unknown, given: unknown): unknown {
     ...('cause' in error && { cause: error.cause }),
     ...(given !== undefined && { datum: given, value: given }),
   }
-  return new MosaikError(error.code as `ERR_${string}`, error.message, detail)
+  return withReason(new MosaikError(error.code as `ERR_${string}`, error.message, detail), reasonOfError(error))
 }

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { type Codec, type Gauge, type Labels, type Logger, type MetricsScope, MosaikError } from '@mosaik/core'
+import { reasonOfError, withReason } from '@mosaik/core/internal'
 import { chargedBytes, SELF_LIMITED } from '../kinds/map/logic/bounds.ts'
 import { MapEntries } from '../kinds/map/machine/entries.ts'
 import type { MapRoom } from '../kinds/map/types.ts'
@@ -60,13 +61,18 @@ class JobCredit {
 
 /** Returns the error of a write that is refused for lack of room. */
 export function outOfRoom({ subject, cause }: Obstacle): MosaikError {
-  return new MosaikError('ERR_FULL', `${subject}${CANNOT_GROW}${cause}`)
+  return withReason(new MosaikError('ERR_FULL', `${subject}${CANNOT_GROW}${cause}`), 'out-of-room')
+}
+
+/** A replica sends its client only an error's code and text, so `CANNOT_GROW` is part of the protocol. */
+function reasonOfSent(error: unknown): 'out-of-room' | undefined {
+  return MosaikError.is(error, 'ERR_FULL') && error.message.includes(CANNOT_GROW) ? 'out-of-room' : undefined
 }
 
 /** Whether `error`, or its cause, is a result of `outOfRoom`. A fixed limit of one collection, such as a capacity, gives none. */
 export function isOutOfRoom(error: unknown): boolean {
   const causes = [error, error instanceof Error ? error.cause : undefined]
-  return causes.some((each) => MosaikError.is(each, 'ERR_FULL') && each.message.includes(CANNOT_GROW))
+  return causes.some((each) => (reasonOfError(each) ?? reasonOfSent(each)) === 'out-of-room')
 }
 
 /** Limits for the sum of a node's collections, in bytes. */

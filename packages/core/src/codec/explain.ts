@@ -1,4 +1,5 @@
 import { MosaikError } from '../check/error.ts'
+import { withReason } from '../check/error-reason.ts'
 import { dataForm, NotData, Sequence } from './data-form.ts'
 import { TooLarge } from './size-limit.ts'
 
@@ -26,7 +27,8 @@ const NAME = String.raw`^[\p{ID_Start}$_][\p{ID_Continue}$]*$`
 export function refusal(what: string, name: string, value: unknown, encode: (value: unknown) => unknown, cause: unknown): MosaikError {
   if (cause instanceof TooLarge) return new MosaikError('ERR_TOO_LARGE', `${what}: ${name} ${cause.message}`, { datum: value })
   const message = `${what}: ${explain(value, name, encode, cause)}`
-  return new MosaikError('ERR_INVALID_DATUM', message, { datum: value, ...(!(cause instanceof NotData) && { cause }) })
+  const error = new MosaikError('ERR_INVALID_DATUM', message, { datum: value, ...(!(cause instanceof NotData) && { cause }) })
+  return withReason(error, cause instanceof TooDeep ? 'too-deep' : undefined)
 }
 
 /**

@@ -1,12 +1,11 @@
 import { MosaikError } from '../check/error.ts'
-
-const SELF_DIAL = Symbol.for('mosaik.selfDial')
+import { reasonOfError, withReason } from '../check/error-reason.ts'
 
 /** Returns the `ERR_UNREACHABLE` error of a dial that has led back to this node, as through a proxy or a published port. */
 export function selfDialError(message: string): MosaikError {
-  return Object.defineProperty(new MosaikError('ERR_UNREACHABLE', message), SELF_DIAL, { value: true })
+  return withReason(new MosaikError('ERR_UNREACHABLE', message), 'self-dial')
 }
 
 export function isSelfDial(error: unknown): boolean {
-  return MosaikError.is(error) && SELF_DIAL in error
+  return reasonOfError(error) === 'self-dial'
 }

@@ -26,6 +26,7 @@ interface Failure {
   readonly at: number
   readonly pause: number
   readonly why: string
+  readonly reason?: 'not-allowed' | 'other-lineage' | undefined
 }
 
 /** Chooses the member that serves a client. */
@@ -157,7 +158,7 @@ export class ReplicaChoice {
       await this.#discovery.endpoint.connect(peerId, { signal })
     } catch (error) {
       const failure = this.#failures.get(peerId)
-      if (failure !== undefined) this.#failures.set(peerId, { ...failure, why: (error as Error).message })
+      if (failure !== undefined) this.#failures.set(peerId, { ...failure, why: (error as Error).message, reason: undefined })
     } finally {
       this.#dialled.delete(peerId)
     }
@@ -176,7 +177,8 @@ export class ReplicaChoice {
 
   linkFailed(peerId: PeerId, { name, detail = name === 'GroupNotFound' ? NOT_SERVED : name }: CloseReason): void {
     this.#tried.add(peerId)
-    this.#failed(peerId, detail, name === 'NotAllowed' || detail === OTHER_LINEAGE)
+    if (detail === OTHER_LINEAGE) this.#failed(peerId, detail, 'other-lineage')
+    else this.#failed(peerId, detail, name === 'NotAllowed' ? 'not-allowed' : undefined)
   }
 
   /** Returns a connected member that the client has yet to try in place of `peerId`, if there is one. */
@@ -194,15 +196,15 @@ export class ReplicaChoice {
   areGone(known: readonly PeerId[], silentSince: number | undefined): boolean {
     const connections = this.#discovery.endpoint.connections.value
     const { own = [], others = [] } = Object.groupBy(this.#members(), ({ peerId }) =>
-      known.includes(peerId) && this.#failures.get(peerId)?.why !== OTHER_LINEAGE ? 'own' : 'others',
+      known.includes(peerId) && this.#failures.get(peerId)?.reason !== 'other-lineage' ? 'own' : 'others',
     )
     if (silentSince === undefined) return !own.some(({ peerId }) => connections.has(peerId))
     return own.length === 0 || others.filter(({ startedAt }) => startedAt >= silentSince).length >= known.length
   }
 
-  #failed(peerId: PeerId, why: string, isRefusal = false): void {
-    const pause = Math.min(isRefusal ? REFUSED_PAUSE_MS : PAUSE_MS.max, 2 * (this.#failures.get(peerId)?.pause ?? PAUSE_MS.min / 2))
-    this.#failures.set(peerId, { at: this.#discovery.endpoint.clock.monotonic(), pause, why })
+  #failed(peerId: PeerId, why: string, reason?: Failure['reason']): void {
+    const pause = Math.min(reason ? REFUSED_PAUSE_MS : PAUSE_MS.max, 2 * (this.#failures.get(peerId)?.pause ?? PAUSE_MS.min / 2))
+    this.#failures.set(peerId, { at: this.#discovery.endpoint.clock.monotonic(), pause, why, reason })
   }
 
   /** Makes the next choice prefer the members that respond now, since a partition that silences one member may silence others. */

@@ -42,6 +42,7 @@ export const PENDING_HANDSHAKES: InboundLimits = { total: 1024, perPeer: 64 }
 export const MAX_SUBSCRIPTIONS_PER_PEER = 64
 /** The detail of that refusal. */
 export const TOO_MANY_FILTERS = 'the peer already has the maximum number of subscriptions to this stream'
+export const hasTooManyFilters = ({ detail }: CloseReason): boolean => detail === TOO_MANY_FILTERS
 /** The detail with which a node ends a subscription while another of its consumers waits to subscribe again. */
 export const WILL_RETURN = 'another consumer of the node will subscribe again'
 

@@ -1,7 +1,7 @@
 import { getHeapSpaceStatistics } from 'node:v8'
 import { type CollectionEntry, type EntryKind, formatOf } from '@mosaik/collections/internal'
 import { canonical, type CanonicalValue } from '@mosaik/core'
-import { canonicalPooled, systemMemory } from '@mosaik/core/internal'
+import { canonicalPooled, reasonOfError, systemMemory } from '@mosaik/core/internal'
 import { KIND_ADAPTERS } from '../collections/kinds.ts'
 import { toJson } from '../values.ts'
 import { excerpt, type FilePosition, LineError } from './line-error.ts'
@@ -118,7 +118,7 @@ function whyNotStorable(entry: CollectionEntry, fields: readonly string[]): stri
   try {
     for (const field of fields) canonical(entry[field] as CanonicalValue, field)
   } catch (error) {
-    if (!(error as Error).message.includes('nested')) return (error as Error).message
+    if (reasonOfError(error) !== 'too-deep') return (error as Error).message
   }
   return `the entry is nested deeper than ${MAX_DEPTH} levels, which a collection cannot store`
 }

@@ -149,7 +149,7 @@ export class DialAttempt {
     if (theirs !== undefined && ours !== undefined) {
       acceptor.onSecretMismatch(from.id, theirs)
       this.#message('refusal', acceptor, from, () => {
-        if (!this.#settled) this.fail('ERR_DIFFERENT_NETWORK', from.onSecretMismatch(acceptor.id, ours).message)
+        if (!this.#settled) this.#reject(from.onSecretMismatch(acceptor.id, ours))
       })
       return
     }

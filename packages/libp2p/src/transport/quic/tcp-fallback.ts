@@ -1,9 +1,7 @@
 import { MosaikError } from '@mosaik/core'
+import { reasonOfError } from '@mosaik/core/internal'
 import type { ResolvedOptions } from '../../options.ts'
 import { loadNative } from './native.ts'
-
-/** `EADDRINUSE` and `EADDRNOTAVAIL` as the binding reports them on macOS, Linux and Windows. */
-const WRONG_ADDRESS = /\(os error (?:48|49|98|99|10048|10049)\)/
 
 /**
  * Calls `start`. If QUIC's binary does not load, or the system refuses its socket, the node starts without its QUIC
@@ -24,6 +22,5 @@ export async function withTcpFallback<T>(options: ResolvedOptions, start: (optio
 }
 
 function isQuicUnusable(error: unknown): error is MosaikError {
-  if (MosaikError.is(error, 'ERR_QUIC_UNAVAILABLE')) return true
-  return MosaikError.is(error, 'ERR_LISTEN') && error.message.includes('/quic-v1') && !WRONG_ADDRESS.test(error.message)
+  return MosaikError.is(error, 'ERR_QUIC_UNAVAILABLE') || reasonOfError(error) === 'no-quic-socket'
 }

@@ -16,7 +16,7 @@ import type { ConsumerSettings, StreamDefinitionParts } from '../../config.ts'
 import { Bookmarks } from '../../logic/bookmarks.ts'
 import type { ChannelInfo, Consumer, PeerCondition, Received, Stats, StreamDef, StreamDescription, When } from '../../types.ts'
 import type { ItemPosition } from '../../wire/messages.ts'
-import { KEEP_MS, MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons, TOO_MANY_FILTERS } from '../../wire/protocol.ts'
+import { hasTooManyFilters, KEEP_MS, MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons } from '../../wire/protocol.ts'
 import { STORE_THEM } from '../advice.ts'
 import { ConnectedPeers } from '../connected-peers.ts'
 import type { StreamsContext } from '../context.ts'
@@ -283,9 +283,10 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     return this.#upstreams.get(producer)?.hasBacklogged === false ? RECEIVES_SLOWLY : READS_SLOWLY
   }
 
-  onFault({ code, detail, name }: CloseReason, peerId: PeerId): void {
+  onFault(reason: CloseReason, peerId: PeerId): void {
+    const { code, detail, name } = reason
     this.#refusal = `, and ${peerId} has refused its subscription (${detail ?? name})`
-    if (detail === TOO_MANY_FILTERS) {
+    if (hasTooManyFilters(reason)) {
       this.#wasCrowdedOut = true
       warnOnce(
         this.context.logger,

@@ -8,7 +8,7 @@ import type { Capacity } from '../../logic/credit-window.ts'
 import { UNREAD_MS } from '../../logic/lagging.ts'
 import type { Lagging } from '../../types.ts'
 import type { ItemPosition } from '../../wire/messages.ts'
-import { StreamCloseReasons, TOO_MANY_FILTERS, WINDOW_BYTES } from '../../wire/protocol.ts'
+import { hasTooManyFilters, StreamCloseReasons, WINDOW_BYTES } from '../../wire/protocol.ts'
 import { Channel } from '../channel.ts'
 import type { StreamsContext } from '../context.ts'
 import type { Subscriber, Subscription } from './subscription.ts'
@@ -383,7 +383,7 @@ export class Upstream implements Subscriber {
     this.channel = undefined
     this.#phase = 'idle'
     this.#slow = reason.code === StreamCloseReasons.TooSlow.code
-    this.isCrowdedOut = reason.detail === TOO_MANY_FILTERS
+    this.isCrowdedOut = hasTooManyFilters(reason)
     channel?.terminate(held)
     this.#host.onFault(reason, this.peerId)
     context.logger.debug('channel to %s ended: %s %s', this.peerId, reason.name, reason.detail ?? '')

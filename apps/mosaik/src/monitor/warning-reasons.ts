@@ -1,0 +1,18 @@
+/** A node's report has only the texts of its warnings, which may come from an older release. No other part of the monitor reads them. */
+const PATTERNS = {
+  'finds-no-peer': /^(?:the bootstrap address \S+ cannot be reached|no other node of this network has been found)/,
+  'other-secret': /^no connection: .* network secret/,
+  /** Any handle waits. */
+  waits: / waits: /,
+  'has-no-leader': /^(?:group|collection) .* waits: |: this client waits: /,
+  'restored-volumes': /older copies/,
+} as const
+
+export function hasReason({ text }: { readonly text: string }, reason: keyof typeof PATTERNS): boolean {
+  return PATTERNS[reason].test(text)
+}
+
+/** Whether a warning says that the member has failed whose store has this title. */
+export function isFailureOf({ text }: { readonly text: string }, title: string): boolean {
+  return text.startsWith(`${title}: this member has failed`)
+}
