@@ -48,14 +48,14 @@ export function completeStatement({ seq, token }: OutboxCursor, result: Uint8Arr
 }
 
 /** A statement as the SQL client has sent it. The client gives numbered arguments by their names. */
-export type WrittenStatement = readonly [sql: string, args: unknown]
+export type WrittenStatement = { readonly sql: string; readonly args: unknown }
 
 /** Returns the token of the row that a statement completes, if it is one of `completeStatement`. */
-export function completedToken([sql, args]: WrittenStatement): string | undefined {
+export function completedToken({ sql, args }: WrittenStatement): string | undefined {
   return sql === COMPLETE ? Object.values(args as object).find((value) => typeof value === 'string') : undefined
 }
 
-export function addsTo(queue: string, [sql, args]: WrittenStatement): boolean {
+export function addsTo(queue: string, { sql, args }: WrittenStatement): boolean {
   return sql === ADD && (args as readonly unknown[])[0] === queue
 }
 

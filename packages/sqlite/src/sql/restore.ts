@@ -19,6 +19,7 @@ import { MAX_WAIT_MS, Turns } from './driver/turns.ts'
 import { RESULT_CODES } from './logic/errors.ts'
 import type { SqlClient } from './types.ts'
 import { POLL_MS, type RestoreCommand, type SqlReply, type Writer } from './wire/messages.ts'
+import { typeOfTuple } from './wire/tuples.ts'
 
 const PART_BYTES = 2 ** 20
 const PARTS_IN_FLIGHT = 4
@@ -117,7 +118,7 @@ class Restore implements SqlRestore {
     const { group } = client
     const timeouts: Record<string, { timeout: number }> = { stage: { timeout: STAGE_MS }, load: { timeout: LOAD_MS } }
     const patient: SqlGroup = {
-      execute: (command) => group.execute(command as never, timeouts[command[0]]) as ReturnType<SqlGroup['execute']>,
+      execute: (command) => group.execute(command as never, timeouts[typeOfTuple(command) as string]) as ReturnType<SqlGroup['execute']>,
       query: (query) => group.query(query as never),
       close: () => group.close(),
     }
@@ -129,7 +130,7 @@ class Restore implements SqlRestore {
 
   async check({ signal, onBusy }: Parameters<SqlRestore['check']>[0]): Promise<boolean> {
     const ask = (): Promise<SqlReply> =>
-      abortable(this.#calls.send(['discard', this.#writer]), signal).catch((cause: unknown) => {
+      abortable(this.#calls.send({ type: 'discard', writer: this.#writer }), signal).catch((cause: unknown) => {
         throw MosaikError.is(cause, 'ERR_HANDLER_FAILED') ? new MosaikError('ERR_UNSUPPORTED', BELOW_LEVEL, { cause }) : cause
       })
     let reply = await ask()
@@ -149,7 +150,7 @@ class Restore implements SqlRestore {
     for (let at = 0; at < size; at += partBytes) {
       if (pending.length >= PARTS_IN_FLIGHT) await abortable(pending.shift() as Promise<void>, signal)
       const bytes = readAt(fd, at, Math.min(partBytes, size - at))
-      const sent = this.#calls.send(['stage', this.#writer, this.#parts.count, bytes]).then((reply) => {
+      const sent = this.#calls.send({ type: 'stage', writer: this.#writer, number: this.#parts.count, bytes }).then((reply) => {
         assertDone(reply)
         onProgress?.(at + bytes.length)
       })
@@ -167,7 +168,7 @@ class Restore implements SqlRestore {
     try {
       for (;;) {
         signal.throwIfAborted()
-        const reply = await this.#sendLoad(['load', this.#writer, this.#parts.hash, replace], signal)
+        const reply = await this.#sendLoad({ type: 'load', writer: this.#writer, hash: this.#parts.hash, mayReplace: replace }, signal)
         if (reply !== 'queued') return this.#onLoaded(reply)
         const turn = await abortable(turns.wait(this.#writer, since, false), signal)
         if (turn === 'late')
@@ -187,7 +188,7 @@ class Restore implements SqlRestore {
     if (this.#stopBeats === undefined) return
     this.#endBeats()
     // The leader discards the rest. If this command is lost, it begins once the beats have been missing for a while.
-    this.#calls.tell(['discard', this.#writer])
+    this.#calls.tell({ type: 'discard', writer: this.#writer })
     await Promise.race([this.#calls.told(), sleep(this.#clock, 2 * POLL_MS)])
   }
 
@@ -204,7 +205,7 @@ class Restore implements SqlRestore {
 
   #beat(): void {
     this.#stopBeats = this.#clock.after(RESTORE_BEAT_MS, () => {
-      this.#calls.tell(['beat', this.#writer, false])
+      this.#calls.tell({ type: 'beat', writer: this.#writer, hasWorked: false })
       this.#beat()
     })
   }
@@ -218,7 +219,7 @@ class Restore implements SqlRestore {
 function assertDone(reply: SqlReply): void {
   if (reply === 'done') return
   if (typeof reply === 'string') throw new MosaikError('ERR_NOT_ALLOWED', REFUSALS[reply] ?? reply)
-  const [code, message] = reply.failure ?? []
+  const { code, message } = reply.failure ?? {}
   if (code !== RESULT_CODES.FULL) throw new MosaikError('ERR_NOT_ALLOWED', String(message))
   throw new MosaikError('ERR_FULL', "the replicas' volumes have no room for it; enlarge them, and repeat the restore")
 }

@@ -192,12 +192,13 @@ it.each([0, 1, 3])('a second stall on the node %d fails every waiting BEGIN, and
 )
 
 it('a member that has missed a stall agrees with the others on the next one', () => {
+  const writer = (client, number) => ({ client, number })
   const [old, restarted] = [new StallMemory(), new StallMemory()]
-  old.onEviction(['a', 1], [['b', 1]])
+  old.onEviction(writer('a', 1), [writer('b', 1)])
   for (const member of [old, restarted]) {
-    member.onEviction(['b', 1], [['c', 1]])
-    member.onEviction(['c', 1], [['a', 2]])
-    expect(member.stalledUpTo(['a', 2])).toBe(2)
+    member.onEviction(writer('b', 1), [writer('c', 1)])
+    member.onEviction(writer('c', 1), [writer('a', 2)])
+    expect(member.stalledUpTo(writer('a', 2))).toBe(2)
   }
 })
 

@@ -39,7 +39,7 @@ it.each([
 it('counts the time of writes that change few rows', () => {
   const gathered = [0.1, 10, 500].map((ms) => {
     const cost = new TrialCost()
-    cost.add(['CREATE INDEX i ON t (v)', [], 0, ''], 0, ms)
+    cost.add({ sql: 'CREATE INDEX i ON t (v)', args: [] }, 0, ms)
     return cost.gatherMs
   })
   expect(gathered).toEqual([0, 160, 1_000])

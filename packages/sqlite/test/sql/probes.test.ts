@@ -8,7 +8,7 @@ import { manyRows } from '../support.ts'
 import { codeOf, column, withPods } from './pods.ts'
 
 const MIB = 2 ** 20
-const statement = (sql) => [sql, [], 0, '']
+const statement = (sql) => ({ sql, args: [] })
 const TABLE = { columns: ['v', 'w'].map((name) => ({ name, isGenerated: false, fallback: '' })), hasDependents: false }
 const findTable = (name) => (['a', 't'].includes(name) ? TABLE : undefined)
 

@@ -152,7 +152,7 @@ export class SqlStream {
   }
 }
 
-export const mayWrite = (text: string): boolean => exceedsCall(text) || statementsIn(text).some(({ sql }) => !isRead([sql, [], 0, '']))
+export const mayWrite = (text: string): boolean => exceedsCall(text) || statementsIn(text).some((statement) => !isRead(statement))
 
 /** SQLite uses the same code for a value that is too long. That error fails only its statement, as it does on a file. */
 export const isSizeRefusal = (error: unknown): boolean =>

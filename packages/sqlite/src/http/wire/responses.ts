@@ -1,6 +1,6 @@
 /** Writes the JSON of responses. Each result becomes text as soon as its statement has run, so that its size is known. */
 import type { CellResultSet } from '../../sql/logic/result-sets.ts'
-import type { ResultCell } from '../../sql/wire/messages.ts'
+import { realOf, type ResultCell } from '../../sql/wire/messages.ts'
 import { errorFields, ProtocolError } from '../logic/errors.ts'
 import type { Share } from '../logic/room.ts'
 import type { BodyKind } from './requests.ts'
@@ -47,7 +47,7 @@ function cellJson(cell: ResultCell): string {
     return `{"type":"blob","base64":"${Buffer.from(cell)
       .toString('base64')
       .replace(/={1,2}$/, '')}"}`
-  return `{"type":"float","value":${JSON.stringify(typeof cell === 'number' ? cell : cell[0])}}`
+  return `{"type":"float","value":${JSON.stringify(typeof cell === 'number' ? cell : realOf(cell))}}`
 }
 
 const lengthOf = (cell: ResultCell): number => (typeof cell === 'string' || cell instanceof Uint8Array ? cell.length : 0)

@@ -29,7 +29,7 @@ export function discardAbandoned(staging: Staging, calls: SqlCalls, endpoint: En
       const isDue = isLeader && (owner.hasGivenUp || silentMs >= ABANDONED_MS)
       if (isDue)
         await calls
-          .send(['discard', [owner.client, 0]])
+          .send({ type: 'discard', writer: { client: owner.client, number: 0 } })
           .catch((error: Error) => logger.debug('a staged file stays for now: %s', error.message))
       await sleep(clock, isDue ? DISCARD_MS : POLL_MS)
     }

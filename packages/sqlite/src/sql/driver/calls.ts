@@ -19,6 +19,7 @@ import {
   type Statement,
   type Writer,
 } from '../wire/messages.ts'
+import { convertAnswer, encodeCommand, encodeQuery } from '../wire/tuples.ts'
 
 const SQL_MODES = ['write', 'read', 'deferred'] as const
 
@@ -26,8 +27,8 @@ type AskOptions = { readonly consistency: 'weak' } | WaitOptions
 
 /** What a client needs of its group. */
 export interface SqlGroup {
-  execute(command: SqlCommand): Promise<{ readonly reply: SqlReply }>
-  query(query: SqlQuery, options?: AskOptions): Promise<{ readonly result: unknown; readonly index: number }>
+  execute(command: unknown): Promise<{ readonly reply: unknown }>
+  query(query: unknown, options?: AskOptions): Promise<{ readonly result: unknown; readonly index: number }>
   close(): Promise<void>
 }
 
@@ -36,7 +37,7 @@ type SqlNode = Pick<Endpoint, 'clock' | 'prng' | 'logger'> & { readonly id: stri
 const CUT_TEXT =
   'an argument has a NUL character, and this runtime reads a text only up to that character; give the value as bytes, or use Node'
 
-const hasNul = ([, args]: GivenStatement): boolean => Object.values(args).some((value) => typeof value === 'string' && value.includes('\0'))
+const hasNul = ({ args }: GivenStatement): boolean => Object.values(args).some((value) => typeof value === 'string' && value.includes('\0'))
 
 export const checkedIntMode = (mode: IntMode | undefined): IntMode =>
   check.oneOf('intMode', mode ?? 'number', ['number', 'bigint', 'string'] as const)
@@ -75,27 +76,28 @@ export class SqlCalls {
   }
 
   newWriter(): Writer {
-    return [this.#client, ++this.#writers]
+    return { client: this.#client, number: ++this.#writers }
   }
 
   /** Checks the inputs, and gives each statement its time and seed. */
   statements(inputs: readonly unknown[], mode: SqlMode, place: Place = 'batch'): Statement[] {
     const statements = this.stamped(parseInputs(checkedList(inputs), place).flat())
-    const write = mode === 'read' ? statements.findIndex((one) => !isRead(one) && !/^(?:SAVEPOINT|RELEASE|ROLLBACK)\b/i.test(one[0])) : -1
+    const write = mode === 'read' ? statements.findIndex((one) => !isRead(one) && !/^(?:SAVEPOINT|RELEASE|ROLLBACK)\b/i.test(one.sql)) : -1
     if (write < 0) return statements
-    const note = positionNote(statements[write]?.[0] ?? '', write, statements.length)
+    const note = positionNote(statements[write]?.sql ?? '', write, statements.length)
     throw new SqlError(RESULT_CODES.READONLY, `attempt to write in the mode 'read'; use the mode 'write'${note}`, write)
   }
 
   stamped(given: readonly GivenStatement[]): Statement[] {
     if (this.#refusesNul && given.some(hasNul)) throw new RangeError(CUT_TEXT)
     const now = Math.floor(this.endpoint.clock.now())
-    return given.map(([sql, args]): Statement => [sql, args, now, this.#random(6)])
+    return given.map(({ sql, args }): Statement => ({ sql, args, now, seed: this.#random(6) }))
   }
 
   send(command: SqlCommand): Promise<SqlReply> {
-    return this.group.execute(command).then(
-      ({ reply }) => {
+    return this.group.execute(encodeCommand(command)).then(
+      (sent) => {
+        const reply = convertAnswer('decode', sent.reply) as SqlReply
         if (typeof reply !== 'string' && reply.failure === undefined) this.#announce(command, 'stored')
         return reply
       },
@@ -106,20 +108,20 @@ export class SqlCalls {
     )
   }
 
-  #announce([type, , statements]: SqlCommand, outcome: 'stored' | 'unknown'): void {
-    if (type !== 'write' && type !== 'commit') return
-    for (const listener of this.writeListeners) listener(statements as readonly Statement[], outcome)
+  #announce(command: SqlCommand, outcome: 'stored' | 'unknown'): void {
+    if (command.type !== 'write' && command.type !== 'commit') return
+    for (const listener of this.writeListeners) listener(command.statements, outcome)
   }
 
   /** Sends a command on which no outcome depends. `onEnd` learns whether it was lost for lack of a leader. */
   tell(command: SqlCommand, onEnd?: (isLost: boolean) => void): void {
     const onFailure = (error: Error): boolean => {
       this.hasEnded ||= MosaikError.is(error, 'ERR_CLOSED')
-      this.endpoint.logger.debug("the SQL command '%s' has failed: %s", command[0], error.message)
+      this.endpoint.logger.debug("the SQL command '%s' has failed: %s", command.type, error.message)
       return MosaikError.is(error, 'ERR_OFFLINE') || MosaikError.is(error, 'ERR_UNKNOWN')
     }
     const told = this.group
-      .execute(command)
+      .execute(encodeCommand(command))
       .then(() => false, onFailure)
       .then(onEnd)
       .finally(() => this.#told.delete(told))
@@ -128,7 +130,7 @@ export class SqlCalls {
 
   /** Gives up a writer's place, if necessary after an outage. */
   leave(writer: Writer): void {
-    this.tell(['leave', writer], (isLost) => {
+    this.tell({ type: 'leave', writer }, (isLost) => {
       if (!isLost || this.#staying.length >= MAX_PLACES) return
       if (this.#staying.push(writer) === 1) this.#leaveLater(writer)
     })
@@ -140,7 +142,7 @@ export class SqlCalls {
       if (isLost) this.#leaveLater(first)
       else for (const writer of this.#staying.splice(0).slice(1)) this.leave(writer)
     }
-    this.endpoint.clock.after(POLL_MS, () => this.tell(['leave', first], onEnd))
+    this.endpoint.clock.after(POLL_MS, () => this.tell({ type: 'leave', writer: first }, onEnd))
   }
 
   /** Resolves when the commands of `tell` have ended. */
@@ -148,10 +150,10 @@ export class SqlCalls {
     return Promise.all(this.#told)
   }
 
-  async ask<Query extends SqlQuery>(query: Query, options?: AskOptions): Promise<SqlAnswers[Query[0]]> {
-    const round = query[0] === 'read' || query[0] === 'try' ? this.basis.onCall() : undefined
-    const { result, index } = await this.group.query(query, options).catch(throwAsSql)
-    const answer = (await result) as SqlAnswers[Query[0]]
+  async ask<Query extends SqlQuery>(query: Query, options?: AskOptions): Promise<SqlAnswers[Query['type']]> {
+    const round = query.type === 'read' || query.type === 'try' ? this.basis.onCall() : undefined
+    const { result, index } = await this.group.query(encodeQuery(query), options).catch(throwAsSql)
+    const answer = convertAnswer('decode', await result) as SqlAnswers[Query['type']]
     if (round !== undefined && typeof answer !== 'string') {
       checkRoomForRows(answer as Outcome, this.rowForm)
       this.basis.onRead(round, index)
@@ -168,8 +170,9 @@ export class SqlCalls {
 }
 
 /** A dump can be too large although its text is not. */
-function sizeNote([type, , statements]: SqlCommand): string {
-  if (!Array.isArray(statements) || statements.length < 2) return ''
+function sizeNote(command: SqlCommand): string {
+  if (!('statements' in command) || command.statements.length < 2) return ''
+  const { type, statements } = command
   const note = `. It has ${statements.length} statements, and each takes about 50 bytes beside its text`
   return type === 'script' || type === 'migrate' ? `${note}. ${RESTORE_ADVICE}` : note
 }

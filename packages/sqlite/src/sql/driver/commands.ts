@@ -20,17 +20,17 @@ export interface SqlState {
 
 export function applyCommand(state: SqlState, command: Exclude<SqlCommand, RestoreCommand>, context: ApplyContext): SqlReply {
   const { writers, connection } = state
-  const [, writer] = command
-  switch (command[0]) {
+  const { writer } = command
+  switch (command.type) {
     case 'begin':
       return writers.join(writer, true)
     case 'beat':
-      writers.beat(writer, command[2])
+      writers.beat(writer, command.hasWorked)
       return 'done'
     case 'leave':
     case 'evict':
       if (writers.isLockedBy(writer)) connection.endTrial()
-      if (command[0] === 'evict') writers.evict(writer, command[2], context.index)
+      if (command.type === 'evict') writers.evict(writer, command.beats, context.index)
       else writers.leave(writer)
       return 'done'
     case 'commit':
@@ -43,7 +43,7 @@ export function applyCommand(state: SqlState, command: Exclude<SqlCommand, Resto
 }
 
 function applyWrite({ connection, writers }: SqlState, command: WriteCommand, context: ApplyContext): SqlReply {
-  const [type, writer, statements, since] = command
+  const { type, writer, statements, since } = command
   writers.leave(writer)
   if (type !== 'migrate') {
     return atomically(connection, context, () => {
@@ -55,12 +55,12 @@ function applyWrite({ connection, writers }: SqlState, command: WriteCommand, co
   }
   const fingerprint = hash('sha256', statements.map(fingerprintOf).join(''))
   const others = writers.migrationsAfter(since ?? Infinity)
-  const same = others.find(([, other]) => other === fingerprint)
-  if (same !== undefined) return { results: [], migratedAt: same[0] }
-  if (others.length > 0) return { results: [], failure: [RESULT_CODES.BUSY, OVERTAKEN, null] }
+  const same = others.find((other) => other.fingerprint === fingerprint)
+  if (same !== undefined) return { results: [], migratedAt: same.index }
+  if (others.length > 0) return { results: [], failure: { code: RESULT_CODES.BUSY, message: OVERTAKEN, statement: null } }
   const outcome = atomically(connection, context, () => runMigration(connection, statements))
   if (outcome.failure !== undefined) return { ...outcome, results: [] }
-  writers.addMigration([context.index, fingerprint])
+  writers.addMigration({ index: context.index, fingerprint })
   return { results: isLarge(outcome) ? [] : outcome.results, migratedAt: context.index }
 }
 

@@ -21,12 +21,12 @@ export function evictDeparted(
   const report = (error: Error): void => endpoint.logger.debug('the places of departed SQL clients stay for now: %s', error.message)
   const evict = async (peer: PeerId): Promise<void> => {
     // This is a strong query, so a member that is cut off itself evicts nobody.
-    const places = await calls.ask(['places', peer])
+    const places = await calls.ask({ type: 'places', peer })
     if (places.length === 0) return
     // A departed client may still be alive, because one that has not announced itself departs whenever a connection ends.
     await sleep(endpoint.clock, RECONNECT_MS, { signal })
     if (endpoint.connections.value.has(peer)) return
-    for (const [writer, beats] of places) calls.tell(['evict', writer, beats])
+    for (const { writer, beats } of places) calls.tell({ type: 'evict', writer, beats })
   }
   const stop = endpoint.onBroken?.((peer) => {
     evict(peer).catch(report)

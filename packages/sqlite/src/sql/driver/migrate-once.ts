@@ -10,16 +10,16 @@ const SKIPPED = `this migration was skipped, because an equal one has run over $
 
 type SendMigration = (commandOf: CommandOf) => Promise<Outcome>
 
-const isDelete = ([sql]: Statement): boolean => /^(?:WITH\b[^]*\))?\s*DELETE\s+FROM\b/i.test(masked(withoutParameters(sql)))
+const isDelete = ({ sql }: Statement): boolean => /^(?:WITH\b[^]*\))?\s*DELETE\s+FROM\b/i.test(masked(withoutParameters(sql)))
 
-const isControl = ([sql]: Statement): boolean => scriptStepOf(sql) !== undefined || /^PRAGMA\s+defer_foreign_keys\b/i.test(sql)
+const isControl = ({ sql }: Statement): boolean => scriptStepOf(sql) !== undefined || /^PRAGMA\s+defer_foreign_keys\b/i.test(sql)
 
 const changesNoRows = (one: Statement): boolean => isRead(one) || isControl(one)
 
 const onlyDeletes = (statements: readonly Statement[]): boolean =>
   statements.some(isDelete) && statements.every((one) => isDelete(one) || changesNoRows(one))
 
-const createsIfMissing = ([sql]: Statement): boolean =>
+const createsIfMissing = ({ sql }: Statement): boolean =>
   /^CREATE\s+(?:\w+\s+)?(?:TABLE|INDEX|VIEW|TRIGGER)\s+IF\s+NOT\s+EXISTS\b/i.test(masked(sql))
 
 /** A repetition runs as a script, which returns no rows. So it must have no read. */
@@ -32,18 +32,18 @@ export async function migrateOnce({ basis, endpoint }: SqlCalls, statements: rea
   const since = isReset ? null : basis.sinceFor(fingerprints)
   const { resetAt } = basis
   const settled = Math.max(resetAt, basis.settledAt(endpoint.clock.monotonic()))
-  const sendAfter = (index: number | null): Promise<Outcome> => send((writer) => ['migrate', writer, statements, index])
+  const sendAfter = (index: number | null): Promise<Outcome> => send((writer) => ({ type: 'migrate', writer, statements, since: index }))
   let migratedAt: number | undefined
   try {
     let outcome = statements.length === 0 ? { results: [] } : await sendAfter(since)
     // A reset does not move the basis, because it has not looked for other migrations. But it must not overtake its own client.
-    if (since !== null && since < resetAt && outcome.failure?.[0] === RESULT_CODES.BUSY) outcome = await sendAfter(resetAt)
+    if (since !== null && since < resetAt && outcome.failure?.code === RESULT_CODES.BUSY) outcome = await sendAfter(resetAt)
     const ranAt = outcome.migratedAt
     if (ranAt === undefined) return outcome
     if (outcome.results.length === 0 && ranAt <= settled) {
-      if (!isRepeatable(statements)) return { results: [], failure: [RESULT_CODES.BUSY, SKIPPED, null] }
+      if (!isRepeatable(statements)) return { results: [], failure: { code: RESULT_CODES.BUSY, message: SKIPPED, statement: null } }
       // As a migration it would be recorded, and fail the migration that another client is about to send.
-      outcome = await send((writer) => ['script', writer, statements])
+      outcome = await send((writer) => ({ type: 'script', writer, statements }))
       if (outcome.failure !== undefined) return outcome
     }
     migratedAt = ranAt

@@ -38,7 +38,7 @@ export function reachesOldKeys(connection: GuardedConnection, statements: readon
 /** Returns undefined for a migration that does more than write rows, and add tables, indexes and columns without a key. */
 function reachOf(connection: GuardedConnection, statements: readonly Statement[]): Reach | undefined {
   const reach: Reach = { written: new Set(), created: new Set(), addsUniqueIndex: false }
-  for (const [sql] of statements) {
+  for (const { sql } of statements) {
     const kind = statementKind(sql, connection.statements.traits)
     if (kind === 'write') {
       const tables = writtenTables(sql)

@@ -12,18 +12,20 @@ const VIOLATED_KEYS = "SELECT fkid, count(*) FROM pragma_foreign_key_check(?, 'm
 const KEY_COLUMNS = `SELECT "from" FROM pragma_foreign_key_list(?, 'main') WHERE id = ? ORDER BY seq`
 
 /** The rows that refer to one missing parent. They are known by the key's value, because rebuilding a table may change rowids. */
-type Orphans = readonly [value: string, count: bigint]
+type Orphans = { readonly value: string; readonly count: bigint }
 
 export function runMigration(connection: GuardedConnection, statements: readonly Statement[]): Outcome {
   const checksAll = !connection.statements.traits.skipsUntouchedKeys || reachesOldKeys(connection, statements)
   const skipped = new Set(checksAll ? [] : selectRows<[string]>(connection, USER_TABLES).map(([name]) => name))
   const before = orphansByTable(connection, skipped)
   selectRows(connection, 'PRAGMA foreign_keys = OFF')
-  const outcome = runEach(statements, (one, tally) => (scriptStepOf(one[0]) === 'keys on' ? emptyResult() : runOne(connection, one, tally)))
+  const outcome = runEach(statements, (one, tally) =>
+    scriptStepOf(one.sql) === 'keys on' ? emptyResult() : runOne(connection, one, tally),
+  )
   const table = outcome.failure === undefined ? tableWithNewOrphans(before, orphansByTable(connection, skipped)) : undefined
   if (table === undefined) return outcome
   const message = `FOREIGN KEY constraint failed: the migration would leave rows of ${table} without their parent; correct or delete them in it`
-  return { results: [], failure: [RESULT_CODES.CONSTRAINT_FOREIGNKEY, message, null] }
+  return { results: [], failure: { code: RESULT_CODES.CONSTRAINT_FOREIGNKEY, message, statement: null } }
 }
 
 function tableWithNewOrphans(before: ReadonlyMap<string, Orphans[]>, after: ReadonlyMap<string, Orphans[]>): string | undefined {
@@ -35,8 +37,8 @@ function tableWithNewOrphans(before: ReadonlyMap<string, Orphans[]>, after: Read
     allowed.set(key, sum)
     return sum
   }
-  for (const [table, orphans] of before) for (const [value, count] of orphans) add(table, value, count)
-  return after.entries().find(([table, orphans]) => orphans.some(([value, count]) => add(table, value, -count) < 0n))?.[0]
+  for (const [table, orphans] of before) for (const { value, count } of orphans) add(table, value, count)
+  return after.entries().find(([table, orphans]) => orphans.some(({ value, count }) => add(table, value, -count) < 0n))?.[0]
 }
 
 function orphansByTable(connection: GuardedConnection, skipped: ReadonlySet<string>): Map<string, Orphans[]> {
@@ -47,15 +49,15 @@ function orphansByTable(connection: GuardedConnection, skipped: ReadonlySet<stri
 function orphansIn(connection: GuardedConnection, table: string, hasRowids: boolean): Orphans[] {
   try {
     return selectRows<[bigint, bigint]>(connection, VIOLATED_KEYS, table).flatMap(([key, count]): Orphans[] => {
-      if (!hasRowids) return [['', count]]
+      if (!hasRowids) return [{ value: '', count }]
       const columns = selectRows<[string]>(connection, KEY_COLUMNS, table, key).map(([name]) => `hex(${quotedName(name)})`)
       const sql = `SELECT ${columns.join(" || ' ' || ")}, count(*) FROM main.${quotedName(table)}
         WHERE _rowid_ IN (SELECT "rowid" FROM pragma_foreign_key_check(?, 'main') WHERE fkid = ?) GROUP BY 1`
-      return selectRows<Orphans>(connection, sql, table, key)
+      return selectRows<[string, bigint]>(connection, sql, table, key).map(([value, rows]) => ({ value, count: rows }))
     })
   } catch (error) {
     // SQLite cannot check a key whose parent has no unique index. A migration must be able to repair that.
-    if ((error as Error).message.startsWith('foreign key mismatch')) return [['mismatch', 1n]]
+    if ((error as Error).message.startsWith('foreign key mismatch')) return [{ value: 'mismatch', count: 1n }]
     throw error
   }
 }

@@ -10,16 +10,16 @@ const PROBE_MS = 20_000
 
 /** Returns the failure of a write that must stay out of the log. Only one of `execute` or `batch` that can run away needs its rehearsal. */
 export async function rehearse(calls: SqlCalls, command: WriteCommand): Promise<Outcome | undefined> {
-  const [type, , statements] = command
+  const { type, statements } = command
   const isNeeded = type === 'write' && statements.some(canRunAway)
-  const answer = await (isNeeded ? withPresentLimit(calls, () => calls.ask(['rehearse', statements])) : probe(calls, command))
+  const answer = await (isNeeded ? withPresentLimit(calls, () => calls.ask({ type: 'rehearse', statements })) : probe(calls, command))
   return answer === 'passed' ? undefined : { results: [], failure: answer.failure }
 }
 
 async function probe(calls: SqlCalls, command: WriteCommand): Promise<Rehearsed> {
   const { clock, logger } = calls.endpoint
   const late = (): Error => new MosaikError('ERR_TIMEOUT', `the trial has taken over ${PROBE_MS} ms`)
-  const ask = (options: WaitOptions): Promise<SqlAnswers['probe']> => calls.ask(['probe', command], options)
+  const ask = (options: WaitOptions): Promise<SqlAnswers['probe']> => calls.ask({ type: 'probe', command }, options)
   try {
     const answer = await deadline(clock, PROBE_MS, (signal) => withPresentLimit(calls, () => ask({ signal })), late)
     return answer !== 'passed' && answer.isShared ? answer : 'passed'
@@ -33,7 +33,7 @@ async function withPresentLimit<Answer extends Rehearsed>(calls: SqlCalls, ask: 
   const answer = await answered(ask)
   if (answer === 'passed' || !answer.isLimitOld) return answer
   // The free space may have changed since. A command without effect brings the present limit.
-  await calls.send(['leave', calls.newWriter()])
+  await calls.send({ type: 'leave', writer: calls.newWriter() })
   return await answered(ask)
 }
 

@@ -10,7 +10,7 @@ export function checkRoomForRows({ results, failure }: Outcome, form: RowForm): 
   let count = 0
   let cellBytes = 0
   let objectBytes = 0
-  for (const [, , rows] of results) {
+  for (const { rows } of results) {
     count += rows.length
     for (const cells of rows) {
       cellBytes += rowHeapBytes(cells)

@@ -12,7 +12,7 @@ import { MAX_RESULT_BYTES, replyRowBytes } from '../logic/reply-size.ts'
 import { emptyResult } from '../logic/result-sets.ts'
 import { SlowStatements } from './slow-statements.ts'
 import { NO_STATEMENT } from './statements.ts'
-import type { Outcome, ResultCell, Statement, StatementResult } from '../wire/messages.ts'
+import { type Outcome, type ResultCell, type Statement, type StatementResult, wholeReal } from '../wire/messages.ts'
 
 interface Columns {
   readonly names: readonly string[]
@@ -40,7 +40,7 @@ function narrowedInteger(value: number | bigint): number | bigint {
 
 function cellOf(value: SQLOutputValue): ResultCell {
   if (typeof value === 'bigint') return narrowedInteger(value)
-  return typeof value === 'number' && Number.isInteger(value) ? [value] : value
+  return typeof value === 'number' && Number.isInteger(value) ? wholeReal(value) : value
 }
 
 function rowsOf(statement: StatementSync, values: unknown[]): IteratorObject<SQLOutputValue[]> {
@@ -61,11 +61,11 @@ export function runOne(connection: GuardedConnection, statement: Statement, tall
   try {
     return resultOf(connection, statement, tally)
   } finally {
-    slow?.end(statement[0], began)
+    slow?.end(statement.sql, began)
   }
 }
 
-function resultOf(connection: GuardedConnection, [sql, args, now, seed]: Statement, tally: RowTally | undefined): StatementResult {
+function resultOf(connection: GuardedConnection, { sql, args, now, seed }: Statement, tally: RowTally | undefined): StatementResult {
   if (sql === NO_STATEMENT) return emptyResult()
   const values = portableParameters(Array.isArray(args) ? args : [args])
   connection.setTime({ now, seed })
@@ -75,20 +75,20 @@ function resultOf(connection: GuardedConnection, [sql, args, now, seed]: Stateme
     const found = rowsOf(statement, values).map((row) => row.map(cellOf))
     return { kind, columns, rows: collectRows(found, tally ?? (() => false)) as ResultCell[][] }
   })
-  const table = [columns.names, columns.types, rows] as const
-  if (kind !== 'write' || tally === undefined) return [...table, 0, null]
+  const { names, types } = columns
+  if (kind !== 'write' || tally === undefined) return { columns: names, types, rows, changes: 0, rowid: null }
   const [changes = 0, rowid = 0] = counts
     ? [counts.changes, counts.lastInsertRowid]
     : selectRows<bigint[]>(connection, 'SELECT changes(), last_insert_rowid()').flat()
-  return [...table, Number(changes), narrowedInteger(rowid)]
+  return { columns: names, types, rows, changes: Number(changes), rowid: narrowedInteger(rowid) }
 }
 
 /** Returns the columns of a statement without running it. Compiling a change of the schema would need the triggers of the digest dropped. */
-export function compileOne(connection: GuardedConnection, [sql]: Statement): StatementResult {
+export function compileOne(connection: GuardedConnection, { sql }: Statement): StatementResult {
   const kind = statementKind(sql, QUERY)
   if (sql === NO_STATEMENT || kind === 'schema' || kind === 'savepoint') return emptyResult()
   const columns = connection.statements.columnsOf(sql)
-  return [columns.map(({ name }) => name), columns.map(({ type }) => type ?? ''), [], 0, null]
+  return { ...emptyResult(), columns: columns.map(({ name }) => name), types: columns.map(({ type }) => type ?? '') }
 }
 
 /** Keeps a command's rows only until they make its reply large, because such a reply has none. The others still count. */

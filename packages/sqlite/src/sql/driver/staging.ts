@@ -44,14 +44,14 @@ export class Staging {
 
   /** Applies any command of the machine. It hands those that are no part of a restore to the member. */
   apply(command: SqlCommand, context: ApplyContext): SqlReply | Unfinished<SqlReply> | Error {
-    if (command[1][0] === this.owner?.client) this.owner.commands++
+    if (command.writer.client === this.owner?.client) this.owner.commands++
     if (!isRestoreCommand(command)) return this.#member.apply(command, context)
     // Release 0.13 does not know these commands, and its reply is stored too.
     if (context.isBelowLevel === true || (context.level ?? ROW_SUM_LEVEL) < ROW_SUM_LEVEL) return malformed('command')
     const staged = this.refresh()
-    const [type, writer] = command
+    const { type, writer } = command
     if (type === 'load') return this.#load(command, staged)
-    if (staged !== undefined && staged.client !== writer[0]) return 'busy'
+    if (staged !== undefined && staged.client !== writer.client) return 'busy'
     if (type === 'stage') return this.#stage(command, staged, context)
     return staged === undefined ? 'done' : this.#discard(staged, context)
   }
@@ -68,7 +68,9 @@ export class Staging {
     return staged
   }
 
-  #stage([, [client], number, bytes]: RestoreCommand & { 0: 'stage' }, staged: StagedParts | undefined, context: ApplyContext): SqlReply {
+  #stage(command: RestoreCommand & { type: 'stage' }, staged: StagedParts | undefined, context: ApplyContext): SqlReply {
+    const { number, bytes } = command
+    const { client } = command.writer
     if (number !== (staged?.count ?? 0)) return 'lost'
     const { count, hash } = withPart(staged ?? NO_PARTS, bytes)
     const insert = `INSERT INTO ${STAGED_TABLE} VALUES (?, ?, ?, ?)`
@@ -98,13 +100,14 @@ export class Staging {
     return 'busy'
   }
 
-  #load([, writer, hash, mayReplace]: RestoreCommand & { 0: 'load' }, staged: StagedParts | undefined): SqlReply | Unfinished<SqlReply> {
+  #load(command: RestoreCommand & { type: 'load' }, staged: StagedParts | undefined): SqlReply | Unfinished<SqlReply> {
+    const { writer, hash, mayReplace } = command
     const writers = this.#member.use((state) => state.writers)
     if (writers.isLocked) return writers.join(writer, false)
     writers.leave(writer)
-    if (staged?.client !== writer[0] || staged.hash !== hash) return 'lost'
+    if (staged?.client !== writer.client || staged.hash !== hash) return 'lost'
     if (!mayReplace && this.#read((db) => db.prepare(USER_TABLES).get()) !== undefined)
-      return { results: [], failure: [RESULT_CODES.ERROR, 'the database has tables', null] }
+      return { results: [], failure: { code: RESULT_CODES.ERROR, message: 'the database has tables', statement: null } }
     return inSteps(this.#replace(writer, staged))
   }
 

@@ -1,3 +1,4 @@
+import { writerKey } from '../logic/writers.ts'
 import { EVERY_PEER, POLL_MS, type Progress, type Writer } from '../wire/messages.ts'
 import type { SqlCalls } from './calls.ts'
 
@@ -13,6 +14,8 @@ const ROLL_CALL = { from: 1_500, to: 5_000 }
 const EVICTING =
   'the SQL client %s has kept other writers waiting for %d ms without a statement, so it loses its turn; keep slow work out of transactions'
 
+const placeKey = ({ writer, beats, worked }: Progress): string => `${beats} ${worked} ${writerKey(writer)}`
+
 /** Watches the head of the queue. One stall removes the head and all silent clients behind it, so that those cause no further stalls. */
 export class StallWatch {
   readonly #calls: SqlCalls
@@ -26,23 +29,24 @@ export class StallWatch {
   }
 
   /** Takes the head as a poll has found it, and this client's first waiter. Returns whether the head is that of the last poll, and idle. */
-  async onPoll([head, beats, worked]: Progress, waiter?: Writer): Promise<boolean> {
+  async onPoll({ writer: head, beats, worked }: Progress, waiter?: Writer): Promise<boolean> {
     const calls = this.#calls
-    const seen = [head, worked].join()
+    const seen = `${worked} ${writerKey(head)}`
     const idleMs = (this.#idleMs = seen === this.#head ? this.#idleMs + POLL_MS : 0)
     this.#head = seen
     if (idleMs === 0) return false
-    if (waiter !== undefined && idleMs % SIGN_OF_LIFE_MS === 0) calls.tell(['beat', waiter, false])
-    if (idleMs === ROLL_CALL.from) this.#called = new Set((await calls.ask(['places', EVERY_PEER])).map(String))
+    if (waiter !== undefined && idleMs % SIGN_OF_LIFE_MS === 0) calls.tell({ type: 'beat', writer: waiter, hasWorked: false })
+    if (idleMs === ROLL_CALL.from) this.#called = new Set((await calls.ask({ type: 'places', peer: EVERY_PEER })).map(placeKey))
     if (idleMs === ROLL_CALL.to) await this.#evictSilent(head)
-    if (idleMs === IDLE_MS) calls.endpoint.logger.warn(EVICTING, head[0], IDLE_MS)
-    if (idleMs >= IDLE_MS) calls.tell(['evict', head, beats])
+    if (idleMs === IDLE_MS) calls.endpoint.logger.warn(EVICTING, head.client, IDLE_MS)
+    if (idleMs >= IDLE_MS) calls.tell({ type: 'evict', writer: head, beats })
     return true
   }
 
   async #evictSilent(head: Writer): Promise<void> {
-    const [first, ...others] = await this.#calls.ask(['places', EVERY_PEER])
-    if (String(first?.[0]) !== String(head)) return
-    for (const place of others) if (this.#called.has(String(place))) this.#calls.tell(['evict', place[0], place[1]])
+    const [first, ...others] = await this.#calls.ask({ type: 'places', peer: EVERY_PEER })
+    if (first === undefined || writerKey(first.writer) !== writerKey(head)) return
+    for (const place of others)
+      if (this.#called.has(placeKey(place))) this.#calls.tell({ type: 'evict', writer: place.writer, beats: place.beats })
   }
 }

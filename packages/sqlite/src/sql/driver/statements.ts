@@ -28,13 +28,13 @@ const READ_UNCOMMITTED = /^PRAGMA(?:main\.)?read_uncommitted([=(](?:off|0|false|
 const MISREAD_UTF16 = /^[\ufffd\xfe\xff]{0,2}\0?(?:[^\0]\0){3}/
 const EARLIER_WRITE = /\b(?:last_insert_rowid|changes)\s*\(\s*\)/i
 
-export type GivenStatement = readonly [sql: string, args: Statement[1]]
+export type GivenStatement = Pick<Statement, 'sql' | 'args'>
 /** Where a statement stands: `alone` in the client's `execute`, in a `batch` or a transaction, or in a `script` or a migration. */
 export type Place = 'alone' | 'batch' | 'script'
 
 const mistake = (message: string): SqlError => new SqlError(RESULT_CODES.ERROR, message)
 
-export function isRead([sql]: Statement): boolean {
+export function isRead({ sql }: Pick<Statement, 'sql'>): boolean {
   if (/^(?:SELECT|INSERT|UPDATE|DELETE)\b/i.test(sql)) return /^S/i.test(sql)
   if (/^(?:BEGIN|COMMIT|END)\b/i.test(sql)) return false
   const kind = statementKind(sql, QUERY)
@@ -50,7 +50,7 @@ export function parseInputs(inputs: readonly unknown[], place: Place): GivenStat
     const [text, args] = (typeof input === 'string' ? [input] : Array.isArray(input) ? input : [given.sql, given.args]) as unknown[]
     try {
       const statements = parseInput(text, args, place)
-      for (const [sql] of statements) bytes += leastBytesOf(sql)
+      for (const { sql } of statements) bytes += leastBytesOf(sql)
       return statements
     } catch (error) {
       throw withNote(error as Error, positionNote(typeof text === 'string' ? text : typeof text, index, inputs.length))
@@ -76,7 +76,8 @@ function parseInput(text: unknown, args: unknown, place: Place): GivenStatement[
   const texts = statementsIn(text)
   if (texts.length > 1 && (place !== 'script' || Object.keys(args ?? []).length > 0))
     throw mistake(`the text has ${texts.length} statements; use batch() with one in each text, or executeMultiple()`)
-  return texts.length === 0 ? [[NO_STATEMENT, []]] : texts.map((one) => [allowedText(one.sql, place), argumentsOf(one, args ?? [])])
+  if (texts.length === 0) return [{ sql: NO_STATEMENT, args: [] }]
+  return texts.map((one) => ({ sql: allowedText(one.sql, place), args: argumentsOf(one, args ?? []) }))
 }
 
 function allowedText(sql: string, place: Place): string {
@@ -104,9 +105,9 @@ export function checkSelfContained(statements: readonly Statement[], areReads: b
   const refuse = (found: RegExpExecArray | null): void => {
     if (found !== null) throw mistake(`${found[0]} on its own is refused, because calls share no connection; use transaction() or batch()`)
   }
-  if (areReads) for (const [sql] of statements) refuse(EARLIER_WRITE.test(sql) ? EARLIER_WRITE.exec(masked(sql)) : null)
+  if (areReads) for (const { sql } of statements) refuse(EARLIER_WRITE.test(sql) ? EARLIER_WRITE.exec(masked(sql)) : null)
   else if (statements.length === 1) {
-    const [[sql]] = statements as [Statement]
+    const { sql } = statements[0] as Statement
     refuse(/^(?:SAVEPOINT|CREATE\s+TEMP)/i.exec(sql))
     if (EARLIER_WRITE.test(sql)) refuse(EARLIER_WRITE.exec(partBeforeFirstRow(sql)))
   }
@@ -120,7 +121,7 @@ function partBeforeFirstRow(sql: string): string {
 }
 
 /** Unlike Node, libSQL also binds a list to named parameters, and ignores the names that a statement lacks. */
-function argumentsOf({ sql, names }: ScannedStatement, args: unknown): Statement[1] {
+function argumentsOf({ sql, names }: ScannedStatement, args: unknown): Statement['args'] {
   const isList = Array.isArray(args)
   if (!isList && !isNamed(args)) throw new TypeError(`args is of the type ${typeof args}; give a list, or an object with named arguments`)
   const { length } = isList ? args : names
@@ -151,7 +152,7 @@ function parameterOf(name: string | number, value: unknown): Parameter {
 }
 
 /** Returns a hash of a statement's text and arguments. */
-export function fingerprintOf([sql, args]: Statement): string {
+export function fingerprintOf({ sql, args }: Statement): string {
   const shown = (value: Parameter): string => (value instanceof Uint8Array ? Buffer.from(value).toString('hex') : String(value))
   return hash('sha256', JSON.stringify([sql, ...Object.entries(args).map(([name, value]) => [name, typeof value, shown(value)])]))
 }

@@ -12,7 +12,7 @@ export function traceStatements<R>(
   transaction?: SqlTransactionTrace,
 ): Promise<R> {
   if (!statementChannel.hasSubscribers) return call()
-  return statementChannel.tracePromise(call, { statements: statements.map(([sql]) => sql), transaction })
+  return statementChannel.tracePromise(call, { statements: statements.map(({ sql }) => sql), transaction })
 }
 
 /** A transaction that subscribers have seen begin. Only the first call of `end` or `fail` counts. */

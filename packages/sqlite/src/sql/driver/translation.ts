@@ -22,33 +22,31 @@ export interface Translation {
 /** How the statements run: in a `query`, in a `command` of their own, or in the `trial` of a transaction that has begun with `keysOff`. */
 type Route = 'query' | 'command' | 'trial'
 
-export const keysOff = (calls: SqlCalls): Statement[] => calls.stamped([[KEYS_OFF, []]])
-export const isKeyStep = ([sql]: Statement): boolean => sql === KEYS_OFF || sql === SHOW_KEYS
+export const keysOff = (calls: SqlCalls): Statement[] => calls.stamped([{ sql: KEYS_OFF, args: [] }])
+export const isKeyStep = ({ sql }: Statement): boolean => sql === KEYS_OFF || sql === SHOW_KEYS
 
 const unchanged = (outcome: Outcome): Outcome => outcome
-const isCatalogRead = (one: Statement): boolean => mayReadCatalog(one[0]) && (/^PRAGMA/i.test(one[0]) || isRead(one))
+const isCatalogRead = (one: Statement): boolean => mayReadCatalog(one.sql) && (/^PRAGMA/i.test(one.sql) || isRead(one))
 
 export function translate(calls: SqlCalls, given: readonly Statement[], route: Route, areKeysOff: boolean): Translation {
   if (!areKeysOff && !given.some(isCatalogRead)) return { statements: given, restore: unchanged }
   const statements = areKeysOff && route === 'command' ? keysOff(calls) : []
   const places = given.map((one) => {
-    const [sql, args, now, seed] = one
-    const rewritten = isCatalogRead(one) ? rewriteRead(sql, areKeysOff) : undefined
-    if (areKeysOff && route === 'trial' && readsKeys(one)) statements.push(...calls.stamped([[SHOW_KEYS, []]]))
-    return { at: statements.push(rewritten === undefined ? one : [rewritten.sql, args, now, seed]) - 1, rewritten }
+    const rewritten = isCatalogRead(one) ? rewriteRead(one.sql, areKeysOff) : undefined
+    if (areKeysOff && route === 'trial' && readsKeys(one)) statements.push(...calls.stamped([{ sql: SHOW_KEYS, args: [] }]))
+    return { at: statements.push(rewritten === undefined ? one : { ...one, sql: rewritten.sql }) - 1, rewritten }
   })
   function restore({ results, failure }: Outcome): Outcome {
     const own = places.filter(({ at }) => at < results.length).map(({ at, rewritten }) => named(results[at] as StatementResult, rewritten))
     if (failure === undefined) return { results: own }
-    const [code, message, failed] = failure
-    return { results: own, failure: [code, message, failed === null ? null : places.findIndex(({ at }) => at >= failed)] }
+    const failed = failure.statement
+    return { results: own, failure: { ...failure, statement: failed === null ? null : places.findIndex(({ at }) => at >= failed) } }
   }
   return { statements, restore }
 }
 
-const readsKeys = (one: Statement): boolean => isRead(one) && keyNeedOf(one[0], /^PRAGMA/i.test(one[0]) ? 'pragma' : 'read') === 'shown'
+const readsKeys = (one: Statement): boolean => isRead(one) && keyNeedOf(one.sql, /^PRAGMA/i.test(one.sql) ? 'pragma' : 'read') === 'shown'
 
 function named(result: StatementResult, rewritten: RewrittenRead | undefined): StatementResult {
-  const [columns, ...others] = result
-  return rewritten === undefined ? result : [columns.map(rewritten.givenName), ...others]
+  return rewritten === undefined ? result : { ...result, columns: result.columns.map(rewritten.givenName) }
 }

@@ -1,4 +1,4 @@
-import type { Outcome } from '../wire/messages.ts'
+import type { SqlFailure } from '../wire/messages.ts'
 
 /** https://sqlite.org/rescode.html */
 export const RESULT_CODES = {
@@ -54,8 +54,8 @@ export class SqlError extends Error {
   }
 }
 
-export function failureOf(error: unknown, statement: number | null): NonNullable<Outcome['failure']> {
+export function failureOf(error: unknown, statement: number | null): SqlFailure {
   const { code, errcode, message, cause } = error as Error & { code?: string; errcode?: number; cause?: { errcode?: number } }
   const otherwise = code === 'ERR_TOO_LARGE' ? RESULT_CODES.TOOBIG : RESULT_CODES.ERROR
-  return [errcode ?? cause?.errcode ?? otherwise, message.slice(0, MAX_MESSAGE).toWellFormed(), statement]
+  return { code: errcode ?? cause?.errcode ?? otherwise, message: message.slice(0, MAX_MESSAGE).toWellFormed(), statement }
 }

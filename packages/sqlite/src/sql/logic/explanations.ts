@@ -21,8 +21,8 @@ export function positionNote(sql: string, index: number, count: number): string 
 /** Throws the failure of a call, if it has one. */
 export function throwIfFailed({ failure }: Outcome, statements: readonly Statement[], call: CallKind): void {
   if (failure === undefined) return
-  const [code, message, index] = failure
-  const sql = index === null ? undefined : statements[index]?.[0]
+  const { code, message, statement: index } = failure
+  const sql = index === null ? undefined : statements[index]?.sql
   if (index === null || sql === undefined) throw new SqlError(code, message, index)
   const advice = adviceFor(message, sql, call) ?? (call !== 'batch' && isDump(statements) ? RESTORE_ADVICE : undefined)
   throw new SqlError(code, `${message}${positionNote(sql, index, statements.length)}${advice === undefined ? '' : `. ${advice}`}`, index)
@@ -44,6 +44,6 @@ function adviceFor(message: string, sql: string, call: CallKind): string | undef
 
 /** `sqlite3 .dump` begins with these two steps, and has no other change of the schema than CREATE. */
 function isDump(statements: readonly Statement[]): boolean {
-  const [first, second] = statements.slice(0, 2).map(([sql]) => scriptStepOf(sql))
-  return first === 'keys off' && second === 'begin' && !statements.some(([sql]) => /^(?:ALTER|DROP)\b/i.test(sql))
+  const [first, second] = statements.slice(0, 2).map(({ sql }) => scriptStepOf(sql))
+  return first === 'keys off' && second === 'begin' && !statements.some(({ sql }) => /^(?:ALTER|DROP)\b/i.test(sql))
 }

@@ -49,7 +49,7 @@ export function addedFiles(statements: readonly Statement[], findTable: FindTabl
   let copies = 0
   let indexes = 0
   for (const statement of statements.slice(0, statements.findLastIndex(needsRehearsal) + 1)) {
-    const [sql] = statement
+    const { sql } = statement
     if (!needsRehearsal(statement) && NEUTRAL.test(sql)) continue
     const copy = COPY.exec(sql)?.groups
     const parts = copy ?? (INDEX.exec(sql) ?? DROP_COLUMN.exec(sql))?.groups

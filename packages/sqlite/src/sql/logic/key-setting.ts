@@ -37,7 +37,7 @@ export class KeySetting {
 export function endsWithKeysOn(script: readonly Statement[]): boolean {
   let hasBegun = false
   let areOn = false
-  for (const [sql] of script) {
+  for (const { sql } of script) {
     const step = scriptStepOf(sql)
     if (step === 'begin' || step === 'commit' || step === 'rollback') hasBegun = step === 'begin'
     else if (!hasBegun && (step === 'keys on' || step === 'keys off')) areOn = step === 'keys on'

@@ -9,7 +9,7 @@ export const replyRowBytes = (row: readonly ResultCell[]): number => row.reduce<
 
 export function isLarge({ results }: Outcome): boolean {
   let bytes = 0
-  for (const [columns, , rows] of results) {
+  for (const { columns, rows } of results) {
     bytes += 16 * (1 + columns.length)
     for (const row of rows) bytes += replyRowBytes(row)
   }

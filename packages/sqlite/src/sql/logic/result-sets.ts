@@ -1,5 +1,5 @@
 import type { SqlOptions, SqlResultSet, SqlRow, SqlValue } from '../types.ts'
-import type { Outcome, ResultCell, Statement, StatementResult } from '../wire/messages.ts'
+import { type Outcome, realOf, type ResultCell, type Statement, type StatementResult } from '../wire/messages.ts'
 import { throwIfFailed } from './explanations.ts'
 
 export type IntMode = NonNullable<SqlOptions['intMode']>
@@ -11,13 +11,13 @@ export interface CellResultSet extends SqlResultSet {
   readonly cells: readonly ResultCell[][]
 }
 
-export const emptyResult = (): StatementResult => [[], [], [], 0, null]
+export const emptyResult = (): StatementResult => ({ columns: [], types: [], rows: [], changes: 0, rowid: null })
 
 /** Returns the results of a batch in libSQL's form, or throws its failure. */
 export function resultSetsOf(outcome: Outcome, statements: readonly Statement[], form: RowForm): SqlResultSet[] {
   throwIfFailed(outcome, statements, 'batch')
   return outcome.results.map((result) =>
-    form === 'cells' ? Object.assign(new ResultSet(result, []), { cells: result[2] }) : new ResultSet(result, rowsOf(result, form)),
+    form === 'cells' ? Object.assign(new ResultSet(result, []), { cells: result.rows }) : new ResultSet(result, rowsOf(result, form)),
   )
 }
 
@@ -28,7 +28,7 @@ class ResultSet implements SqlResultSet {
   rowsAffected: number
   lastInsertRowid: bigint | undefined
 
-  constructor([columns, types, , changes, rowid]: StatementResult, rows: SqlRow[]) {
+  constructor({ columns, types, changes, rowid }: StatementResult, rows: SqlRow[]) {
     this.columns = [...columns]
     this.columnTypes = [...types]
     this.rows = rows
@@ -48,7 +48,7 @@ class ResultSet implements SqlResultSet {
   }
 }
 
-const rowsOf = ([columns, , rows]: StatementResult, intMode: IntMode): SqlRow[] => rows.map((cells) => rowOf(columns, cells, intMode))
+const rowsOf = ({ columns, rows }: StatementResult, intMode: IntMode): SqlRow[] => rows.map((cells) => rowOf(columns, cells, intMode))
 
 /** As in libSQL, a row is a plain object whose positions are not enumerable. Defining those is most of a large result's cost. */
 function rowOf(columns: readonly string[], cells: readonly ResultCell[], intMode: IntMode): SqlRow {
@@ -64,7 +64,7 @@ function rowOf(columns: readonly string[], cells: readonly ResultCell[], intMode
 
 function valueOfCell(cell: ResultCell, intMode: IntMode): SqlValue {
   if (cell === null || typeof cell === 'string') return cell
-  if (typeof cell === 'object') return cell instanceof Uint8Array ? new Uint8Array(cell).buffer : cell[0]
+  if (typeof cell === 'object') return cell instanceof Uint8Array ? new Uint8Array(cell).buffer : realOf(cell)
   if (typeof cell === 'number' && (intMode === 'number' || !Number.isInteger(cell))) return cell
   if (intMode !== 'number') return intMode === 'bigint' ? BigInt(cell) : String(cell)
   throw new RangeError(

@@ -17,23 +17,23 @@ export class StallMemory {
     if (index <= this.#evictedAt) return
     this.#evictedAt = index
     const last = new Map<string, number>()
-    for (const [client, number] of [head, ...waiters]) last.set(client, Math.max(number, last.get(client) ?? 0))
+    for (const { client, number } of [head, ...waiters]) last.set(client, Math.max(number, last.get(client) ?? 0))
     if (this.wasDelayed(head)) {
       // A member that has restarted takes this stall for a first one, and its waiters stay. All members must then agree on the next.
       this.#stalled = this.#delayed = last
       return
     }
     // The waiters of the head's client lose their places with it, and join again under the next numbers.
-    const [evicted] = head
-    this.#delayed = last.set(evicted, (last.get(evicted) as number) + waiters.filter(([client]) => client === evicted).length)
+    const evicted = head.client
+    this.#delayed = last.set(evicted, (last.get(evicted) as number) + waiters.filter(({ client }) => client === evicted).length)
   }
 
-  wasDelayed([client, number]: Writer): boolean {
+  wasDelayed({ client, number }: Writer): boolean {
     return number <= (this.#delayed.get(client) ?? -1)
   }
 
   /** Returns the number up to which the writers of this writer's client have met a second stall. */
-  stalledUpTo([client]: Writer): number | undefined {
+  stalledUpTo({ client }: Writer): number | undefined {
     return this.#stalled.get(client)
   }
 }

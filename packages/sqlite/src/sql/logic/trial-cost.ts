@@ -14,7 +14,7 @@ export class TrialCost {
   #counted = 0
   #measured = 0
 
-  add([sql, args]: Statement, rows: number, ms: number): void {
+  add({ sql, args }: Statement, rows: number, ms: number): void {
     const bytes = Object.values(args).reduce<number>((sum, value) => sum + valueBytes(value), sql.length)
     this.#counted += Math.max(Math.max(1, rows) * GATHER_MS.perRow, bytes * GATHER_MS.perByte)
     this.#measured += ms * GATHER_MS.perMs
