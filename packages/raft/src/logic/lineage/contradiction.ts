@@ -45,7 +45,8 @@ export function firstMissingAt({ term }: State, { introduction, commitAtBond }: 
 export function leaveContradictingLeader(s: State, leader: Peer, index: Index): void {
   // The leader repeats its message, and its whole `hello` has arrived by then.
   if (mustKeepLog(s) && owesContents(leader)) return
-  giveUpLog(s, { kind: 'contradicted', index, othersHaveCommands: hasAllCommands(s, leader) })
+  const reason = `the leader of term ${s.term} has a conflicting entry at index ${index}, but this member has committed up to ${s.commit}`
+  giveUpLog(s, { kind: 'contradicted', othersHaveCommands: hasAllCommands(s, leader) }, reason)
 }
 
 function hasAllCommands(s: State, { introduction, agreedIndex }: Peer): boolean {

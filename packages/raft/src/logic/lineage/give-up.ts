@@ -14,7 +14,6 @@ import { mayLeaveFor } from './conflict.ts'
 import { carriesWrites, forkPolicyOf } from './fork-policy.ts'
 import { adoptLineage } from './join.ts'
 import type { Lineage } from './lineage.ts'
-import { recoveryQuorum } from './recovery-timing.ts'
 
 /**
  * Why a member gives up its log. *Kept* commands are those of a group whose policy for forks is `keep`. Under the other policies,
@@ -50,17 +49,17 @@ export type GiveUpCase =
    */
   | { readonly kind: 'outdated-visitor' }
   /**
-   * Its leader contradicts the committed entry at `index`, as after a majority of the volumes has returned from older copies. The
+   * Its leader contradicts a committed entry, as after a majority of the volumes has returned from older copies. The
    * member rejoins. With kept commands on its disk it *stands apart* instead, unless the others are known to have them all: its log
    * becomes a lineage of its own, in conflict with the leader's. See "Appends".
    */
-  | { readonly kind: 'contradicted'; readonly index: Index; readonly othersHaveCommands: boolean }
+  | { readonly kind: 'contradicted'; readonly othersHaveCommands: boolean }
   /**
-   * The hash of its log at the committed `index` differs from that of the `others`, after restored volumes or a flipped bit. The member
+   * The hash of its log at the committed `index` differs from that of the majority or the leader, after restored volumes or a flipped bit. The member
    * rejoins or stands apart, as if it were contradicted. But it cannot stand apart while it installs a snapshot. It then rejoins, and
    * only the state that it sets aside has its commands. Unless the others have them all, a rejoin is reported as `diverged`. See "Audits".
    */
-  | { readonly kind: 'log-differs'; readonly index: Index; readonly others: 'majority' | 'leader'; readonly othersHaveCommands: boolean }
+  | { readonly kind: 'log-differs'; readonly index: Index; readonly othersHaveCommands: boolean }
   /**
    * Its state at the mark `index` differs from the one that a majority has agreed on. The member rejoins and fetches that state, even
    * with kept commands: the logs agree, so the others have every committed one. A machine on disk first checks its files, and keeps its
@@ -70,15 +69,14 @@ export type GiveUpCase =
   /** No majority agrees on the checkpoint at `index`, and the leader has chosen this follower to give way. The rest is as for `state-differs`. */
   | { readonly kind: 'tie'; readonly index: Index }
 
-/** Gives up this member's log, unless that could lose a kept command. Returns whether it has. */
-export function giveUpLog(s: State, why: GiveUpCase): boolean {
+/** Gives up this member's log, unless that could lose a kept command. Returns whether it has. A rejoin logs `reason`. */
+export function giveUpLog(s: State, why: GiveUpCase, reason: string = why.kind): boolean {
   if ('next' in why && !mayLeaveFor(s, why.next.id)) return false
   if (why.kind === 'offered') {
     const { line, terms, snapshot } = why.offer
     s.out.emit({ type: 'need-successor', by: { line, terms }, snapshot })
     return true
   }
-  const reason = reasonOf(s, why)
   if (!('next' in why) && mustKeepLog(s) && !isExempt(s, why)) {
     standApart(s, reason)
     return false
@@ -122,27 +120,4 @@ function effectOf(s: State, why: GiveUpCase, reason: string): Effect {
   // A member that takes its writes along may gather in any lineage.
   const isBound = 'next' in why && (why.kind !== 'gathering' || !carriesWrites(forkPolicyOf(s)))
   return { type: 'breach', reason, ...(isBound && { next: why.next }) }
-}
-
-function reasonOf(s: State, why: Exclude<GiveUpCase, { kind: 'offered' }>): string {
-  switch (why.kind) {
-    case 'heir-needs-members':
-      return `this member's Raft log (lineage) has ended in favour of the lineage ${why.next.id}, which needs members to elect a leader`
-    case 'gathering':
-      return `this member's lineage has fewer than the ${recoveryQuorum(s)} members that a recovery needs, and the other members belong to another lineage`
-    case 'recovery-overtaken':
-      return 'the recovery has committed nothing, and the members that it gave up have returned'
-    case 'empty-lineage':
-      return 'this member cannot recover the lineage in which it has voted, because no reachable member has any of its log entries'
-    case 'outdated-visitor':
-      return 'the members have started again without their data, so this visitor discards its copy'
-    case 'contradicted':
-      return `the leader of term ${s.term} has a conflicting entry at index ${why.index}, but this member has committed up to ${s.commit}`
-    case 'log-differs':
-      return `this member's log up to index ${why.index} differs from the ${why.others}'s`
-    case 'state-differs':
-      return `this member's state at index ${why.index} differs from the majority's`
-    case 'tie':
-      return `no majority shares this member's state at index ${why.index}`
-  }
 }

@@ -36,7 +36,7 @@ export function onFetch(s: State, peer: Peer, { previous }: EntriesRequest): voi
   const { log } = s
   const { peerId } = peer.id
   if (s.options.isVisitor === true && previous.index === 0) {
-    giveUpLog(s, { kind: 'outdated-visitor' })
+    giveUpLog(s, { kind: 'outdated-visitor' }, 'the members have started again without their data, so this visitor discards its copy')
     return
   }
   const common = log.termAt(previous.index) === previous.term ? previous : log.candidateFor(previous.index, previous.term)
