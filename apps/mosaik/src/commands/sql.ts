@@ -4,7 +4,7 @@ import { encodingFlag } from '@mosaik/cli/internal'
 import { abortable } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
 import type { SqlClient, SqlError, SqlResultSet } from '@mosaik/sqlite'
-import { QUERY, scriptStepOf, statementKind } from '@mosaik/sqlite/internal'
+import { messageFor, QUERY, scriptStepOf, statementKind } from '@mosaik/sqlite/internal'
 import { connectToNetwork } from '../connect.ts'
 import { withTicketAdvice } from '../data/collections/tickets.ts'
 import { safeJson } from '../data/files/cells.ts'
@@ -17,10 +17,6 @@ import { invalidOption } from '../errors.ts'
 import { createScreen, outputDrained } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
 import { plural } from '../terminal/units.ts'
-
-const LACKS_PARENT = /^\w+: (?:no such table: main\.|FOREIGN KEY constraint failed)/
-const CHILD_FIRST =
-  '. If the script fills a table before its parent, make PRAGMA foreign_keys = OFF; its first line, and run PRAGMA foreign_key_check afterwards'
 
 interface SqlFlags extends InputFlags {
   readonly statement?: string
@@ -102,9 +98,8 @@ function explainFailure({ options, signal }: Run<SqlFlags>, statements: readonly
   const lacksFlag = code === 'SQLITE_READONLY' && options.write !== true
   const failed = statements[statementIndex]
   if (lacksFlag) return scriptError(failed, 'the statement would change the database; allow that with --write')
-  const mayPrecedeParent = statements.length > 1 && /^INSERT\b/i.test(failed?.sql ?? '') && LACKS_PARENT.test(message)
-  // The client's own advice names a method, which a command line cannot call.
-  return scriptError(failed, mayPrecedeParent ? message.replace(/\. If the script fills .*/, '') + CHILD_FIRST : message)
+  const advised = statements.length > 1 ? messageFor('cli', cause) : undefined
+  return scriptError(failed, advised === undefined ? message : `${code}: ${advised}`)
 }
 
 async function printRows({ options, output, signal }: Run<SqlFlags>, tables: readonly SqlResultSet[]): Promise<void> {

@@ -1,6 +1,6 @@
 /** The one periodic read of an outbox. It finds the rows of which this node has not heard, feeds the sweep, and informs operators. */
 import { sleep } from '@mosaik/core'
-import { logOnly, metricsScope } from '@mosaik/core/internal'
+import { logOnly, metricsScope, reasonOfError } from '@mosaik/core/internal'
 import { hasCode, type OutboxContext } from './context.ts'
 import type { Relay } from './relay.ts'
 import { RowSweep } from './sweep.ts'
@@ -48,7 +48,7 @@ export async function poll(context: OutboxContext, relay: Relay): Promise<void> 
       if (signal.aborted || hasCode(error, 'ERR_CLOSED')) break
       warn('cannot read the table mosaik_jobs, and tries again every 5 s: %s', logOnly(error))
       // A migration has dropped the table, or a restore has brought a database without it. The next read reports a failure.
-      if (/no such table/.test((error as Error).message)) await table.create().catch(() => {})
+      if (reasonOfError(error) === 'no-such-table') await table.create().catch(() => {})
     }
     await sleep(clock, POLL_MS, { signal }).catch(() => {})
   }

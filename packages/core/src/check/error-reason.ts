@@ -14,6 +14,10 @@ export type ErrorReason =
   | 'too-deep'
   /** `ERR_FULL`: memory or disks are full, and not a fixed limit of one collection. */
   | 'out-of-room'
+  /** A `SqlError`: a table of the statement is missing. */
+  | 'no-such-table'
+  /** A `SqlError` with `SQLITE_TOOBIG`: one value exceeds SQLite's own limit. */
+  | 'long-value'
 
 export function withReason<E extends Error>(error: E, reason: ErrorReason | undefined): E {
   return reason === undefined ? error : Object.defineProperty(error, REASON, { value: reason })

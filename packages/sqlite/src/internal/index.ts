@@ -9,6 +9,7 @@ export { checkedTokens } from '../http/driver/tokens.ts'
 export { masked, scriptStepOf, splitStatements, statementKind } from '../logic/sql-text.ts'
 export { QUERY } from '../logic/traits.ts'
 export { exceedsCall } from '../sql/logic/call-size.ts'
+export { messageFor } from '../sql/logic/explanations.ts'
 export { SQL_MACHINE_NAME } from '../sql/machine-name.ts'
 export type { SqlRestore } from '../sql/restore.ts'
 

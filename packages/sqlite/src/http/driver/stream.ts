@@ -1,3 +1,4 @@
+import { reasonOfError } from '@mosaik/core/internal'
 import type { Siblings } from '../../sql/driver/client.ts'
 import { isRead } from '../../sql/driver/statements.ts'
 import type { OpenTransaction } from '../../sql/driver/transaction.ts'
@@ -156,7 +157,7 @@ export const mayWrite = (text: string): boolean => exceedsCall(text) || statemen
 
 /** SQLite uses the same code for a value that is too long. That error fails only its statement, as it does on a file. */
 export const isSizeRefusal = (error: unknown): boolean =>
-  error instanceof SqlError && error.rawCode === RESULT_CODES.TOOBIG && !error.message.includes('string or blob too big')
+  error instanceof SqlError && error.rawCode === RESULT_CODES.TOOBIG && reasonOfError(error) !== 'long-value'
 
 export const notStored = (id: unknown): Error =>
   new ProtocolError('SQL_NOT_FOUND', `the stream has no text with the sql_id ${String(id)}; send store_sql first`)

@@ -6,8 +6,10 @@ import type { Share } from '../logic/room.ts'
 import type { BodyKind } from './requests.ts'
 
 const MAX_RESULTS_BYTES = 16 * 2 ** 20
+/** The start of a cursor's line with a row. */
+export const ROW_START = '{"type":"row","row":'
 /** Bytes around a row. */
-const ROW_FRAME = { pipeline: ','.length, cursor: '{"type":"row","row":}\n'.length }
+const ROW_FRAME = { pipeline: ','.length, cursor: `${ROW_START}}\n`.length }
 /** Characters of a message in a response that has reached its limit. */
 const SHORT_MESSAGE = 100
 
@@ -135,7 +137,7 @@ export function cursorJson(steps: readonly StepJson[]): string {
   const lines = steps.flatMap((step, i) => {
     if (step === undefined) return []
     if ('error' in step) return [`{"type":"step_error","step":${i},"error":${step.error}}`]
-    const rows = step.rows.map((row) => `{"type":"row","row":${row}}`)
+    const rows = step.rows.map((row) => `${ROW_START}${row}}`)
     return [`{"type":"step_begin","step":${i},"cols":${step.cols}}`, ...rows, `{"type":"step_end",${step.counts}}`]
   })
   return [...lines, '{"type":"replication_index","replication_index":null}'].join('\n')

@@ -1,7 +1,7 @@
 /** Shrinks a response that another node has written, if this node has no room for it. */
 import { errorFields } from '../logic/errors.ts'
 import type { BodyKind } from './requests.ts'
-import { noRoom } from './responses.ts'
+import { noRoom, ROW_START } from './responses.ts'
 
 interface Result {
   readonly rows?: readonly unknown[]
@@ -10,7 +10,7 @@ interface Result {
 }
 
 const hasRows = (result?: Result | null): boolean => (result?.rows?.length ?? 0) > 0
-const isRow = (line = ''): boolean => line.startsWith('{"type":"row"')
+const isRow = (line = ''): boolean => line.startsWith(ROW_START)
 
 /** Returns the body with `RESPONSE_TOO_LARGE` in place of each result that has rows. */
 export const withoutRows = (kind: BodyKind, body: string): string => (kind === 'cursor' ? shrunkCursor : shrunkPipeline)(body)

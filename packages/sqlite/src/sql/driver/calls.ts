@@ -2,23 +2,15 @@ import { type Endpoint, MosaikError, type WaitOptions } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
 import { cutsTextAtNul } from '../../driver/runtime.ts'
 import { RESULT_CODES, SqlError } from '../logic/errors.ts'
-import { positionNote, RESTORE_ADVICE } from '../logic/explanations.ts'
+import { importError, positionNote } from '../logic/explanations.ts'
 import { MigrationBasis } from '../logic/migration-basis.ts'
 import type { IntMode, RowForm } from '../logic/result-sets.ts'
 import { MAX_PLACES } from '../logic/writers.ts'
 import { checkRoomForRows } from './result-room.ts'
 import { type GivenStatement, isRead, parseInputs, type Place } from './statements.ts'
 import type { SqlMode } from '../types.ts'
-import {
-  type Outcome,
-  POLL_MS,
-  type SqlAnswers,
-  type SqlCommand,
-  type SqlQuery,
-  type SqlReply,
-  type Statement,
-  type Writer,
-} from '../wire/messages.ts'
+import { type Outcome, POLL_MS, type SqlAnswers, type SqlCommand, type SqlQuery, type SqlReply } from '../wire/messages.ts'
+import type { Statement, WriteCommand, Writer } from '../wire/messages.ts'
 import { convertAnswer, encodeCommand, encodeQuery } from '../wire/tuples.ts'
 
 const SQL_MODES = ['write', 'read', 'deferred'] as const
@@ -103,7 +95,7 @@ export class SqlCalls {
       },
       (error: Error) => {
         if (MosaikError.is(error, 'ERR_UNKNOWN')) this.#announce(command, 'unknown')
-        return throwAsSql(error, sizeNote(command))
+        return throwAsSql(error, command)
       },
     )
   }
@@ -170,16 +162,15 @@ export class SqlCalls {
 }
 
 /** A dump can be too large although its text is not. */
-function sizeNote(command: SqlCommand): string {
-  if (!('statements' in command) || command.statements.length < 2) return ''
-  const { type, statements } = command
-  const note = `. It has ${statements.length} statements, and each takes about 50 bytes beside its text`
-  return type === 'script' || type === 'migrate' ? `${note}. ${RESTORE_ADVICE}` : note
+function tooLarge({ message }: Error, { type, statements = [] }: Partial<WriteCommand> = {}): SqlError {
+  if (statements.length < 2) return new SqlError(RESULT_CODES.TOOBIG, message)
+  const problem = `${message}. It has ${statements.length} statements, and each takes about 50 bytes beside its text`
+  return type === 'script' || type === 'migrate' ? importError(RESULT_CODES.TOOBIG, problem) : new SqlError(RESULT_CODES.TOOBIG, problem)
 }
 
-function throwAsSql(error: unknown, noteOnSize = ''): never {
+function throwAsSql(error: unknown, command?: SqlCommand): never {
   const { code, errcode } = Object((error as Error).cause) as { code?: unknown; errcode?: number }
   if (code === 'EBADMSG' && MosaikError.is(error, 'ERR_HANDLER_FAILED')) throw new SqlError(errcode ?? RESULT_CODES.CORRUPT, error.message)
-  if (MosaikError.is(error, 'ERR_TOO_LARGE')) throw new SqlError(RESULT_CODES.TOOBIG, error.message + noteOnSize)
+  if (MosaikError.is(error, 'ERR_TOO_LARGE')) throw tooLarge(error, command as WriteCommand | undefined)
   throw MosaikError.is(error, 'ERR_FULL') ? new SqlError(RESULT_CODES.FULL, error.message) : error
 }

@@ -1,8 +1,8 @@
 /** Refuses a call that cannot be sent before its statements are built, because they take up to 50 times their text. */
 import { MAX_MESSAGE_BYTES } from '@mosaik/core'
 import { hasMoreThan } from '../../logic/sql-text.ts'
-import { RESULT_CODES, SqlError } from './errors.ts'
-import { RESTORE_ADVICE } from './explanations.ts'
+import { RESULT_CODES, type SqlError } from './errors.ts'
+import { importError } from './explanations.ts'
 
 /** The fewest bytes that an encoded statement takes beside its text. */
 const FRAME_BYTES = 40
@@ -16,7 +16,7 @@ export const exceedsCall = (text: string): boolean => hasMoreThan(text, MAX_BUIL
 
 export function callTooLarge(): SqlError {
   const problem = 'the statements have over 16 MiB, of which each takes about 50 bytes beside its text'
-  return new SqlError(RESULT_CODES.TOOBIG, `${problem}; split them over several calls. ${RESTORE_ADVICE}`)
+  return importError(RESULT_CODES.TOOBIG, `${problem}; split them over several calls`)
 }
 
 export function checkScriptSize(text: string): void {

@@ -1,12 +1,42 @@
 /** What the client adds to the error of a statement. No reply has these texts, so they may change in any release. */
+import { withReason } from '@mosaik/core/internal'
 import { masked, scriptStepOf } from '../../logic/sql-text.ts'
 import type { Outcome, Statement } from '../wire/messages.ts'
 import { SqlError } from './errors.ts'
 
 export type CallKind = 'batch' | 'script' | 'migration'
+type Reason = 'import' | 'virtual-table' | 'libsql' | 'lacks-parent' | 'drops-parent'
+
+export const IMPORT = {
+  client: "To import a database, give its file to openSql's option restore",
+  http: 'To import a database, give its SQLite file to mosaik serve --sql-restore',
+} as const
+const NO_VIRTUAL_TABLE = 'A dump cannot create a virtual table, such as FTS5'
+/** The advice for each way of calling. `client` covers all kinds of its calls. Without advice of their own, `http` and `cli` get the client's. */
+const ADVICE: Record<Reason, Partial<Record<CallKind | 'client' | 'http' | 'cli', string>>> = {
+  import: IMPORT,
+  'virtual-table': { client: `${NO_VIRTUAL_TABLE}. ${IMPORT.client}`, http: `${NO_VIRTUAL_TABLE}. ${IMPORT.http}` },
+  libsql: { client: 'That is an extension of libSQL, and Mosaik runs plain SQLite; do without it' },
+  'lacks-parent': {
+    script: 'If the script fills a table before its parent, run it with migrate([script]), which checks the keys at the end',
+    cli: 'If the script fills a table before its parent, make PRAGMA foreign_keys = OFF; its first line, and run PRAGMA foreign_key_check afterwards',
+  },
+  'drops-parent': {
+    batch:
+      "A batch and a transaction ignore that pragma, so execute it on its own before them, or rebuild the table with the client's migrate()",
+    http: 'PRAGMA foreign_keys = OFF has no effect within a transaction or on another stream, so it does not help most migration tools. Send the pragma and the whole rebuild as one script, or with migrate() of @libsql/client, or drop the referring table first',
+  },
+}
+/** The reason of each error, and its `problem` without any advice. */
+const explained = new WeakMap<Error, { readonly reason: Reason; readonly problem: string }>()
 
 const SHOWN = { words: 6, characters: 80 }
-export const RESTORE_ADVICE = "To import a database, give its file to openSql's option restore"
+/** The failures that other files and packages react to. */
+const SQLITE_TEXTS = [
+  { words: 'no such table', reason: 'no-such-table' },
+  { words: 'string or blob too big', reason: 'long-value' },
+] as const
+const DROPS_PARENT = /^(DROP TABLE .*? is refused: ON DELETE .*?); run PRAGMA foreign_keys = OFF first/
 const LIBSQL_FUNCTION = /^no such (?:function: (?:vector|libsql_)\w*|table: (?:vector_top_k|libsql_\w+))$/i
 const LIBSQL_SYNTAX = /^(?:(?:CREATE|DROP)\s+FUNCTION\b|BEGIN\s+READONLY\b|CREATE\s[^]*\)[\s\w,]*\bRANDOM\s+ROWID\b)/i
 
@@ -21,25 +51,41 @@ export function positionNote(sql: string, index: number, count: number): string 
 /** Throws the failure of a call, if it has one. */
 export function throwIfFailed({ failure }: Outcome, statements: readonly Statement[], call: CallKind): void {
   if (failure === undefined) return
-  const { code, message, statement: index } = failure
-  const sql = index === null ? undefined : statements[index]?.sql
-  if (index === null || sql === undefined) throw new SqlError(code, message, index)
-  const advice = adviceFor(message, sql, call) ?? (call !== 'batch' && isDump(statements) ? RESTORE_ADVICE : undefined)
-  throw new SqlError(code, `${message}${positionNote(sql, index, statements.length)}${advice === undefined ? '' : `. ${advice}`}`, index)
+  const { code, message, statement } = failure
+  const sql = statements[statement ?? -1]?.sql
+  const { reason, problem = message } = readFailure(message, sql ?? '', call)
+  const note = sql === undefined ? '' : positionNote(sql, statement as number, statements.length)
+  const advice = sql === undefined || reason === undefined ? undefined : (ADVICE[reason][call] ?? ADVICE[reason].client)
+  const isImport = advice === undefined && sql !== undefined && call !== 'batch' && isDump(statements)
+  const text = advice === undefined ? message + note : `${message}${note}. ${advice}`
+  const error = isImport ? importError(code, text, statement) : new SqlError(code, text, statement)
+  if (!isImport && reason !== undefined) explained.set(error, { reason, problem: problem + note })
+  throw withReason(error, SQLITE_TEXTS.find(({ words }) => message.includes(words))?.reason)
 }
 
-function adviceFor(message: string, sql: string, call: CallKind): string | undefined {
-  if (LIBSQL_FUNCTION.test(message) || (message.endsWith('syntax error') && LIBSQL_SYNTAX.test(masked(sql))))
-    return 'That is an extension of libSQL, and Mosaik runs plain SQLite; do without it'
-  if (call === 'batch')
-    return /^DROP TABLE .* is refused: ON DELETE/.test(message)
-      ? "A batch and a transaction ignore that pragma, so execute it on its own before them, or rebuild the table with the client's migrate()"
-      : undefined
-  if (/^INSERT\s+INTO\s+sqlite_(?:schema|master)\b/i.test(sql))
-    return `A dump cannot create a virtual table, such as FTS5. ${RESTORE_ADVICE}`
-  if (call === 'script' && /^INSERT\b/i.test(sql) && /^(?:no such table: main\.|FOREIGN KEY constraint failed)/.test(message))
-    return 'If the script fills a table before its parent, run it with migrate([script]), which checks the keys at the end'
-  return undefined
+/** Returns an error of a call that an import of the file would avoid. */
+export function importError(code: number, problem: string, statement?: number | null): SqlError {
+  const error = new SqlError(code, `${problem}. ${IMPORT.client}`, statement)
+  explained.set(error, { reason: 'import', problem })
+  return error
+}
+
+/** A reply has only the text of a failure, which SQLite or a member of any release has written. No other file of the client reads it. */
+function readFailure(message: string, sql: string, call: CallKind): { reason?: Reason; problem?: string } {
+  if (LIBSQL_FUNCTION.test(message) || (message.endsWith('syntax error') && LIBSQL_SYNTAX.test(masked(sql)))) return { reason: 'libsql' }
+  if (call !== 'batch' && /^INSERT\s+INTO\s+sqlite_(?:schema|master)\b/i.test(sql)) return { reason: 'virtual-table' }
+  if (/^INSERT\b/i.test(sql) && /^(?:no such table: main\.|FOREIGN KEY constraint failed)/.test(message)) return { reason: 'lacks-parent' }
+  const problem = DROPS_PARENT.exec(message)?.[1]
+  return problem === undefined ? {} : { reason: 'drops-parent', problem }
+}
+
+export const advisesImport = (error: Error): boolean => ['import', 'virtual-table'].includes(explained.get(error)?.reason ?? '')
+
+/** Returns an error's message, without its code, for a caller that needs other advice than the client's. Otherwise returns undefined. */
+export function messageFor(caller: 'http' | 'cli', error: unknown): string | undefined {
+  const { reason, problem } = explained.get(error as Error) ?? {}
+  const advice = reason && ADVICE[reason][caller]
+  return advice && `${problem}. ${advice}`
 }
 
 /** `sqlite3 .dump` begins with these two steps, and has no other change of the schema than CREATE. */
