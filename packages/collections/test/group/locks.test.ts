@@ -1,7 +1,8 @@
 import { mapWatch } from '@mosaik/core'
 import { fileLog } from '@mosaik/raft'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { LockHolder } from '../../src/index.ts'
+import { LockTable } from '../../src/kinds/locks/logic/lock-table.ts'
 import { type Attempt, collect, endOf, follow, granted, Locks, members, metric, observer } from './lock-world.ts'
 import { CollectionWorld, errorOf, type Node, outcome } from './world.ts'
 
@@ -196,6 +197,32 @@ describe('release', () => {
 })
 
 describe('readers', () => {
+  it('of one lock are not visited when another lock changes', async () => {
+    await using world = new CollectionWorld('other locks')
+    const [{ locks }] = await members(world, 1)
+    const [ofFile, ofOther] = ['file', 'other'].map((name) => collect(locks.holders(name)))
+    await world.pass(100)
+    using reads = vi.spyOn(LockTable.prototype, 'holdersOf')
+    const lock = await world.run(locks.acquire('other'))
+    await world.run(lock.release())
+    await world.run(locks.close())
+    expect(new Set(reads.mock.calls.flat())).toEqual(new Set(['other']))
+    expect([await ofFile, await ofOther]).toMatchObject([[[]], [[], [{ token: lock.token }], []]])
+  })
+
+  it('follow a lock when a lease with many locks ends, and afterwards', { tags: ['slow'] }, async () => {
+    await using world = new CollectionWorld('large lease')
+    const [{ locks }] = await members(world, 1)
+    const holder = await observer(world)
+    await world.run(Promise.all(Array.from({ length: 3_000 }, (_, i) => holder.locks.acquire(`lock ${i}`))))
+    const freed = locks.holders('lock 7').until((now) => now.length === 0)
+    const taken = locks.holders('later').changed()
+    world.partition(holder.node)
+    await world.run(freed)
+    await world.run(Promise.all([locks.acquire('later'), taken]))
+    expect(await taken).toHaveLength(1)
+  })
+
   it('see holders through a watch, and grants and releases as changes', async () => {
     await using world = new CollectionWorld('readers')
     const [a] = await members(world, 1)

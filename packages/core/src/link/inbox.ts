@@ -1,3 +1,4 @@
+import { unwatchAbort, watchAbort } from '../async/shared-abort.ts'
 import type { MosaikError } from '../check/error.ts'
 import { createFifo } from '../async/fifo.ts'
 
@@ -58,10 +59,10 @@ export class LinkInbox {
         this.#takers.delete(taker)
         reject(signal?.reason)
       }
-      const done = (): void => signal?.removeEventListener('abort', onAbort)
+      const done = (): void => unwatchAbort(signal, onAbort)
       const taker: Taker = { resolve: (bytes) => (done(), resolve(bytes)), reject: (reason) => (done(), reject(reason)) }
       this.#takers.add(taker)
-      signal?.addEventListener('abort', onAbort, { once: true })
+      watchAbort(signal, onAbort)
     })
   }
 

@@ -153,8 +153,8 @@ export interface Endpoint extends AsyncDisposable {
    * the endpoint must already know an address, from a connection or from `learn`.
    *
    * Rejects with:
-   * - `ERR_UNREACHABLE` if nothing responds, a different peer responds, or the protocol is not supported. In the last
-   *   case, its `cause` has the name `UnsupportedProtocolError`;
+   * - `ERR_UNREACHABLE` if nothing responds, a different peer responds, the connection has reached a limit of streams, or
+   *   the protocol is not supported. In the last case, its `cause` has the name `UnsupportedProtocolError`;
    * - `ERR_TIMEOUT`, after 10 s by default;
    * - `ERR_INVALID_OPTION` if `to` is not an address;
    * - `ERR_DIFFERENT_NETWORK` or `ERR_CLOSED`.

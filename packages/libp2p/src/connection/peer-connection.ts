@@ -53,7 +53,6 @@ export class PeerConnection {
    */
   successor: Connection | undefined
   held: HeldStream[] = []
-  inbound = 0
   /** Number of bytes that Mosaik's streams have received. */
   receivedBytes = 0
   prober: HostProber | undefined

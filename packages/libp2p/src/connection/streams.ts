@@ -1,14 +1,12 @@
 import { MosaikError } from '@mosaik/core'
 import type { ByteStream, Clock, Logger } from '@mosaik/core'
+import { StreamLimits } from '@mosaik/core/internal'
 import type { Stream } from '@libp2p/interface'
 import type { NetworkMetrics } from '../metrics.ts'
 import type { PeerConnection } from './peer-connection.ts'
 import { createByteStream, type OpenStream } from '../stream/byte-stream.ts'
 import { duplexOf } from '../stream/libp2p-duplex.ts'
 
-/** Maximum number of open inbound streams per peer, and in total. Further streams are reset. */
-const MAX_INBOUND_PER_PEER = 512
-const MAX_INBOUND = 16_384
 /** Time after which an inbound stream without a reader is reset, ms. */
 const UNREAD_MS = 10_000
 const SWEEP_MS = 1000
@@ -30,11 +28,12 @@ export class OpenStreams {
    * has no reader at that time is reset.
    */
   readonly #unread = new Map<OpenStream, number>()
-  #inbound = 0
+  readonly #limits: StreamLimits
   #cancelSweep: (() => void) | undefined
 
   constructor(init: OpenStreamsInit) {
     this.#init = init
+    this.#limits = new StreamLimits(init.logger)
   }
 
   handles(protocol: string): boolean {
@@ -49,19 +48,24 @@ export class OpenStreams {
     this.#handlers.delete(protocol)
   }
 
-  /** Tracks a stream that this node has opened. */
-  outbound(conn: PeerConnection, protocol: string, stream: Stream): ByteStream {
-    return this.#track(conn, protocol, stream, 'outbound')
+  /** Opens a stream with `open`, and tracks it. Rejects at once at a limit. */
+  async outbound(conn: PeerConnection, protocol: string, open: () => Promise<Stream>): Promise<ByteStream> {
+    const refusal = this.#limits.refusal(conn, conn.peer, protocol, 'outbound')
+    if (refusal !== undefined) throw new MosaikError('ERR_UNREACHABLE', refusal.message)
+    const release = this.#limits.count(conn, protocol, 'outbound')
+    try {
+      return this.#track(conn, protocol, await open(), 'outbound')
+    } finally {
+      release() // a tracked stream counts by itself
+    }
   }
 
   /** Passes a stream that a verified peer has opened to the protocol's handler, or refuses it. */
   inbound(conn: PeerConnection, protocol: string, stream: Stream): void {
     const accept = this.#handlers.get(protocol)
     if (accept === undefined) return this.#refuse(stream, 'unhandled', `this node does not serve the protocol ${protocol}`)
-    if (conn.inbound >= MAX_INBOUND_PER_PEER)
-      return this.#refuse(stream, 'peer-limit', `${conn.peer} has reached the limit of ${MAX_INBOUND_PER_PEER} open streams`)
-    if (this.#inbound >= MAX_INBOUND)
-      return this.#refuse(stream, 'limit', `this node has reached its limit of ${MAX_INBOUND} open inbound streams`)
+    const refusal = this.#limits.refusal(conn, conn.peer, protocol, 'inbound')
+    if (refusal !== undefined) return this.#refuse(stream, refusal.reason, refusal.message)
     const opened = this.#track(conn, protocol, stream, 'inbound')
     try {
       accept(opened)
@@ -93,14 +97,11 @@ export class OpenStreams {
     const onBug = (error: unknown): void =>
       this.#init.logger.error('the reader of a stream for protocol %s threw: %s', protocol, (error as Error)?.stack ?? error)
     const opened = createByteStream({ peerId: conn.peer, protocol, direction, duplex, ingress, egress, onEnd: progress, onBug })
-    const weight = direction === 'inbound' ? 1 : 0
+    const release = this.#limits.count(conn, protocol, direction)
     conn.streams.add(opened)
-    conn.inbound += weight
-    this.#inbound += weight
     duplex.watch(() => {
       conn.streams.delete(opened)
-      conn.inbound -= weight
-      this.#inbound -= weight
+      release()
       this.#unread.delete(opened)
       progress()
     })

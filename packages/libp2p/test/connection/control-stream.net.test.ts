@@ -214,23 +214,6 @@ describe.concurrent('the control stream', () => {
     expect(await closed).toBeInstanceOf(Error)
     expect(metrics.text()).toMatch(/mosaik_network_streams_refused\{[^}]*reason="unread"[^}]*\} 1/)
   })
-
-  it('a peer has so many streams and no more', async (t) => {
-    const metrics = createMetrics()
-    const [a, b] = [await startEndpoint(t), await startEndpoint(t, { metrics })]
-    b.handle(ECHO, (stream) =>
-      stream.attach({ onData: () => undefined, onDrain: () => undefined, onEnd: () => undefined, onClose: () => undefined }),
-    )
-    await a.connect(b.addresses[0]!)
-    let resets = 0
-    const streams = await Promise.allSettled(Array.from({ length: 520 }, () => a.open(b.id, ECHO)))
-    for (const outcome of streams) {
-      if (outcome.status === 'rejected') resets++
-      else outcome.value.attach({ onData: () => undefined, onDrain: () => undefined, onEnd: () => undefined, onClose: () => void resets++ })
-    }
-    await until(() => resets === 8)
-    expect(metrics.text()).toMatch(/mosaik_network_streams_refused\{[^}]*reason="peer-limit"[^}]*\} 8/)
-  })
 })
 
 // A goodbye has 1.5 s of real time to deliver what was sent, so this test does not share the event loop with the others.

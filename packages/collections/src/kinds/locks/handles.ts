@@ -1,5 +1,6 @@
-import { createWatch, type Watch, type WatchSource } from '@mosaik/core'
+import type { Watch } from '@mosaik/core'
 import { check, lazyWatch, mustAwait, optionNames, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
+import { HolderWatchers } from './holder-watchers.ts'
 import { LockRequests } from './requests.ts'
 import { holderOf } from './logic/lock-table.ts'
 import type { LocksState } from './state.ts'
@@ -16,14 +17,14 @@ const ACQUIRE = optionNames<AcquireOptions>('acquire and tryAcquire', { mode: tr
 const ofAcquire = mustAwait('acquiring a lock', ['token', 'signal', 'release'])
 
 export class LocksReaderHandle extends CollectionHandle<LocksState, ReadonlyMap<string, Holders>, Change> implements LocksReader {
-  /** Changes whenever the replica does, and closes with this handle. */
-  #wakeups: WatchSource<number> | undefined
+  #watchers: HolderWatchers | undefined
 
   holders(name: string): Watch<Holders> {
     check.text('name', name, { max: MAX_LOCK_NAME })
+    const watchers = withoutContext(() => this.#follow())
     let last: Holders = []
     return lazyWatch(
-      withoutContext(() => this.#follow()),
+      (subscriber) => watchers.subscribe(name, subscriber),
       () => {
         const holders = this.state.table.holdersOf(name)
         if (holders.length !== last.length || holders.some(({ grant }, i) => grant?.token !== last[i]?.token)) last = holders.map(holderOf)
@@ -32,24 +33,11 @@ export class LocksReaderHandle extends CollectionHandle<LocksState, ReadonlyMap<
     )
   }
 
-  #follow(): Watch<number> {
-    if (this.#wakeups !== undefined) return this.#wakeups
-    const wakeups = (this.#wakeups = createWatch(0))
-    const ended = new AbortController()
-    const wake = (): void => {
-      if (this.closed.aborted) return
-      const { unreadable } = this.replica
-      if (unreadable === undefined) return wakeups.set(wakeups.value + 1)
-      wakeups.close(unreadable)
-      this.#wakeups = undefined
-      ended.abort()
-    }
-    this.replica.listen(wake, ended.signal)
-    this.until('the collection to close', () => ended.signal.aborted).catch((error: unknown) => {
-      wakeups.close(error as Error)
-      ended.abort()
-    })
-    return wakeups
+  #follow(): HolderWatchers {
+    if (this.#watchers?.hasEnded === false) return this.#watchers
+    const watchers = (this.#watchers = new HolderWatchers(this.replica, this.closed))
+    this.until('the collection to close', () => watchers.hasEnded).catch((error: unknown) => watchers.end(error as Error))
+    return watchers
   }
 }
 

@@ -1,5 +1,5 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
-import { showAs, timeSlice, withoutContext } from '@mosaik/core/internal'
+import { showAs, timeSlice, withoutContext, unwatchAbort, watchAbort } from '@mosaik/core/internal'
 import type { LockRequest } from './logic/lock-table.ts'
 import type { LocksState } from './state.ts'
 import { type AcquireResult, MAX_LOCK_REQUESTS } from './machine.ts'
@@ -89,10 +89,10 @@ export class LockRequests {
       let cancel = timeout === undefined ? undefined : clock.after(timeout, () => expire(timeout))
       const cleanUp = (): void => {
         cancel?.()
-        signal?.removeEventListener('abort', onAbort)
+        unwatchAbort(signal, onAbort)
       }
       const call: Call = { ...given, resolve: (lock) => (cleanUp(), resolve(lock)), reject: (error) => (cleanUp(), reject(error)) }
-      signal?.addEventListener('abort', onAbort)
+      watchAbort(signal, onAbort)
       withoutContext(() => this.#begin(call))
     })
   }

@@ -75,6 +75,7 @@ export class ConnectionEnd implements StreamConnection {
   earliestArrival = 0
   /** Number of gossip bytes in flight from this end. */
   gossipBytes = 0
+  readonly #onClosed = new Map<number, () => void>()
   #sentGoodbye = false
   #lastArrival = 0
   /** Virtual times at which the last packet has arrived at this end, and at which the last large one is complete. */
@@ -123,7 +124,15 @@ export class ConnectionEnd implements StreamConnection {
     })
   }
 
+  /** `onClosed` is called when the stream has closed. */
+  track(stream: SimStream, onClosed: () => void): void {
+    this.streams.set(stream.id, stream)
+    this.#onClosed.set(stream.id, onClosed)
+  }
+
   forget(id: number): void {
+    this.#onClosed.get(id)?.()
+    this.#onClosed.delete(id)
     this.streams.delete(id)
   }
 

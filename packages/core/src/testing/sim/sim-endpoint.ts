@@ -9,6 +9,7 @@ import type { Metrics } from '../../metrics/metrics.ts'
 import { isAddress, joinAddress, splitAddress } from '../../net/address.ts'
 import type { ByteStream, ConnectionInfo, Endpoint } from '../../net/endpoint.ts'
 import { createNetworkSecrets, type NetworkSecret, type NetworkSecrets, type SecretMismatch } from '../../net/network-secret.ts'
+import { StreamLimits } from '../../net/stream-limits.ts'
 import type { Prng } from '../../random/prng.ts'
 import type { Clock } from '../../time/clock.ts'
 import type { ConnectionEnd, GossipControl, GossipMessage } from './connection.ts'
@@ -24,8 +25,6 @@ const CLOSE_MS = 2000
 /** Limit on the virtual time that `close` may take, in microseconds. A normal close takes far less. */
 const DRIVE_CLOSE_US = 60e6
 const FLUSH_CHECK_MS = 5
-/** Maximum number of streams on one connection. Further streams are refused. */
-const MAX_STREAMS = 2048
 
 export interface SimEndpointParts {
   readonly medium: Medium
@@ -62,6 +61,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
   readonly #parts: SimEndpointParts
   readonly #ends = new Map<PeerId, ConnectionEnd>()
   readonly #attempts = new Map<string, DialAttempt>()
+  readonly #limits: StreamLimits
   readonly #handlers = new Map<string, (stream: ByteStream) => void>()
   readonly #book = new AddressBook()
   readonly #onBroken = new Set<(peer: PeerId) => void>()
@@ -82,6 +82,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
     this.prng = host.prng
     const remembered = rememberWarnings(logger, host.clock)
     this.logger = remembered.logger
+    this.#limits = new StreamLimits(this.logger)
     this.warnings = remembered.warnings
     this.secrets = createNetworkSecrets(parts, this.logger, host.clock)
     this.metrics = metrics
@@ -200,14 +201,14 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
 
   onRequest(end: ConnectionEnd, id: number, protocol: string): void {
     const accept = this.#handlers.get(protocol)
-    if (!this.isOpen || accept === undefined || end.streams.size >= MAX_STREAMS) {
+    if (!this.isOpen || accept === undefined || this.#limits.refusal(end, end.remotePeer, protocol, 'inbound') !== undefined) {
       const reason = accept === undefined ? `the peer does not speak ${protocol}` : 'the peer accepts no more streams on this connection'
       const error = Object.assign(new Error(reason), accept === undefined && { name: 'UnsupportedProtocolError' })
       end.toStream(id, { kind: 'refusal', order: { last: 0 }, deliver: (near) => near.finish(error) })
       return
     }
     const stream = new SimStream(end, id, protocol, 'inbound')
-    end.streams.set(id, stream)
+    end.track(stream, this.#limits.count(end, protocol, 'inbound'))
     stream.accepted()
     try {
       accept(stream)
@@ -264,9 +265,11 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
   }
 
   async #request(end: ConnectionEnd, protocol: string, isLive: () => boolean): Promise<ByteStream> {
+    const refusal = this.#limits.refusal(end, end.remotePeer, protocol, 'outbound')
+    if (refusal !== undefined) throw new MosaikError('ERR_UNREACHABLE', `cannot open a stream to ${end.remotePeer}: ${refusal.message}`)
     const id = end.streamId(this.#streams++)
     const stream = new SimStream(end, id, protocol, 'outbound')
-    end.streams.set(id, stream)
+    end.track(stream, this.#limits.count(end, protocol, 'outbound'))
     const answer = stream.answered()
     const bytes = new TextEncoder().encode(protocol)
     end.send({ kind: 'open', order: stream.order, bytes, deliver: (far) => far.endpoint.onRequest(far, id, protocol) })

@@ -20,7 +20,10 @@ export interface QuicLimits {
    * normally only the dialer sends them.
    */
   readonly acceptorKeepAliveMs: number
-  /** Maximum number of open streams per connection and direction. Beyond it, opening a stream waits. */
+  /**
+   * Maximum number of open streams per connection and direction. Beyond it, opening a stream waits. Quinn returns the credit of closed
+   * streams only once that exceeds an eighth of this number, so seven eighths must cover the 1 024 of the other transports.
+   */
   readonly streams: number
   /** Receive windows per stream and per connection, bytes. */
   readonly streamBytes: number
@@ -43,7 +46,7 @@ export const DEFAULT_QUIC_LIMITS: QuicLimits = Object.freeze({
   shutdownMs: 500,
   keepAliveMs: 1300,
   acceptorKeepAliveMs: 1500,
-  streams: 1024,
+  streams: 1280,
   streamBytes: 2 * 1024 * 1024,
   connectionBytes: 16 * 1024 * 1024,
   handshakes: 16,

@@ -1,5 +1,5 @@
 import type { Clock } from '@mosaik/core'
-import { ReaderPace } from '@mosaik/core/internal'
+import { ReaderPace, unwatchAbort, watchAbort } from '@mosaik/core/internal'
 import { RingBuffer } from '../../logic/ring-buffer.ts'
 import type { Upstream } from './upstream.ts'
 
@@ -138,12 +138,12 @@ export class ItemQueue {
         this.#waiters.delete(waiter)
         reject(signal?.reason)
       }
-      const done = (): void => signal?.removeEventListener('abort', onAbort)
+      const done = (): void => unwatchAbort(signal, onAbort)
       const waiter: Waiter = {
         onItem: () => (done(), resolve(result())),
         onClose: (reason) => (done(), reject(reason)),
       }
-      signal?.addEventListener('abort', onAbort, { once: true })
+      watchAbort(signal, onAbort)
       this.#waiters.add(waiter)
     })
   }

@@ -1,5 +1,5 @@
 import { type Clock, type CloseReason, CloseReasons, type Codec, MosaikError } from '@mosaik/core'
-import { closedError, createSlabAllocator } from '@mosaik/core/internal'
+import { closedError, createSlabAllocator, unwatchAbort, watchAbort } from '@mosaik/core/internal'
 import { isLossless } from '../../logic/lagging.ts'
 import type { Lagging, Sent } from '../../types.ts'
 import { MAX_DATUM_BYTES, StreamCloseReasons } from '../../wire/protocol.ts'
@@ -248,7 +248,7 @@ export class Fanout {
     const isFull = this.#waiting.size >= MAX_WAITING || (this.#waiting.size > 0 && this.#waitingBytes + bytes.length > MAX_WAITING_BYTES)
     if (isFull) throw this.#overflow(datum)
     const { promise, resolve, reject } = Promise.withResolvers<void>()
-    const stop = (): void => signal?.removeEventListener('abort', onAbort)
+    const stop = (): void => unwatchAbort(signal, onAbort)
     const waiting: Waiting = {
       datum,
       bytes: this.#slabs.adopt(bytes),
@@ -261,7 +261,7 @@ export class Fanout {
       waiting.reject(signal?.reason)
       this.settle()
     }
-    signal?.addEventListener('abort', onAbort, { once: true })
+    watchAbort(signal, onAbort)
     this.#waiting.add(waiting)
     this.#waitingBytes += bytes.length
     this.#watchStall()

@@ -41,6 +41,8 @@ export class LockTable {
   held = 0
   /** Number of locks that have a holder. */
   heldLocks = 0
+  /** Each is called with the name of a lock that gains or loses a holder. */
+  readonly onHolders: Set<(name: string) => void> = new Set()
   readonly #queues = new Map<string, Queue>()
   readonly #byLease = new Map<string, Map<number, LockRequest>>()
 
@@ -84,6 +86,7 @@ export class LockTable {
     queue.waiters?.delete(key)
     queue.holders.set(serial, request)
     queue.mode = request.mode
+    for (const listener of this.onHolders) listener(name)
   }
 
   remove({ serial, name, lease, number }: LockRequest): void {
@@ -96,6 +99,7 @@ export class LockTable {
     if (holders.delete(serial)) {
       this.held--
       if (holders.size === 0) this.heldLocks--
+      for (const listener of this.onHolders) listener(name)
     } else waiters?.delete(key)
     if (holders.size === 0 && (waiters?.size ?? 0) === 0) this.#queues.delete(name)
   }

@@ -1,4 +1,5 @@
 import { MosaikError } from '@mosaik/core'
+import { unwatchAbort, watchAbort } from '@mosaik/core/internal'
 import { FULL } from '../machine/queue.ts'
 import type { WorkQueueState } from '../machine/state.ts'
 import { COUNTS_KEY } from '../remote.ts'
@@ -56,7 +57,7 @@ export class CapacityWaiters {
     const wake = (): void => this.#waiters.get(call)?.()
     const cancel = clock.after(Math.max(0, Math.ceil(call.deadline - clock.monotonic())), () => ((isLate = true), wake()))
     const release = this.#replica.part?.follow(COUNTS_KEY)
-    call.signal?.addEventListener('abort', wake)
+    watchAbort(call.signal, wake)
     try {
       for (;;) {
         await new Promise<void>((resolve) => {
@@ -74,7 +75,7 @@ export class CapacityWaiters {
     } finally {
       cancel()
       release?.()
-      call.signal?.removeEventListener('abort', wake)
+      unwatchAbort(call.signal, wake)
       this.#waiters.delete(call)
       this.#scheduleAdmission()
     }
