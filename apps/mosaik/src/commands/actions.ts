@@ -29,6 +29,11 @@ export interface ActionRun<Handle, Flags> extends Run<ActionFlags & Flags> {
   readonly screen: Screen
 }
 
+export interface CopyOpener<Handle> {
+  /** Opens the collection with a copy, for an action that needs one only in some cases. */
+  readonly withCopy: () => Promise<Handle>
+}
+
 export interface Action<Handle, Flags> {
   /** The action's arguments, as help texts show them. */
   readonly usage: string
@@ -38,7 +43,7 @@ export interface Action<Handle, Flags> {
   readonly copy?: false
   /** Whether the action follows later changes, or takes a lease. It then waits for a database's leader. */
   isLive?(flags: ActionFlags & Flags): boolean
-  run(run: ActionRun<Handle, Flags>): Promise<void> | void
+  run(run: ActionRun<Handle, Flags> & CopyOpener<Handle>): Promise<void> | void
 }
 
 interface ActionCommand<Handle, Flags> {
@@ -73,7 +78,9 @@ export function actionCommand<Handle, Flags extends object>({
       if (action.isLive?.(options) !== true) assertAvailable(client, found)
       const handle = await openFound(client, found, { secret, signal, copy: action.copy ?? true })
       using _outages = reportLeaderless(run, client, handle)
-      await action.run({ ...run, client, handle: handle as Handle, screen: createScreen(output, options) })
+      const withCopy = async (): Promise<Handle> =>
+        (found.database === undefined ? handle : await openFound(client, found, { secret, signal })) as Handle
+      await action.run({ ...run, client, handle: handle as Handle, screen: createScreen(output, options), withCopy })
     },
   }
 }

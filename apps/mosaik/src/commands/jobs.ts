@@ -8,7 +8,7 @@ import { JOB_STATE_ORDER, queueFacts } from '../monitor/collections.ts'
 import { outputDrained } from '../terminal/screen.ts'
 import { quoted, sanitize } from '../terminal/text.ts'
 import { formatCount, formatDate, plural } from '../terminal/units.ts'
-import { actionCommand, type ActionFlags, type ActionRun, durationFlag } from './actions.ts'
+import { actionCommand, type ActionFlags, type ActionRun, type CopyOpener, durationFlag } from './actions.ts'
 
 interface Flags {
   readonly id?: string
@@ -22,8 +22,12 @@ interface Flags {
   readonly limit?: number
 }
 
-type Queue = WorkQueueWriter<unknown, unknown> & Sampled<unknown>
-type JobsRun = ActionRun<Queue, Flags>
+interface Listed {
+  fetchFirst(limit: number, state: JobState | undefined, options: { signal: AbortSignal }): Promise<JobInfo<unknown, unknown>[] | undefined>
+}
+
+type Queue = WorkQueueWriter<unknown, unknown> & Sampled<unknown> & Listed
+type JobsRun = ActionRun<Queue, Flags> & CopyOpener<Queue>
 
 export const jobs: ProgramCommand<ActionFlags & Flags> = actionCommand<Queue, Flags>({
   kind: 'work-queue',
@@ -43,7 +47,7 @@ export const jobs: ProgramCommand<ActionFlags & Flags> = actionCommand<Queue, Fl
   actions: {
     counts: { usage: '', copy: false, run: showCounts },
     status: { usage: '', run: showStatus },
-    ls: { usage: '[STATE]', flags: ['limit'], run: listJobs },
+    ls: { usage: '[STATE]', copy: false, flags: ['limit'], run: listJobs },
     get: { usage: 'ID', copy: false, run: showJob },
     add: { usage: 'DATA', copy: false, flags: ['id', 'priority', 'delay', 'at', 'key', 'attempts'], run: addJob },
     retry: { usage: 'ID…', copy: false, run: (run) => changeJobs(run, 'retry') },
@@ -82,10 +86,16 @@ function stateOf(word: string): JobState {
   throw invalidOption(`${quoted(word)} is not a state of a job; give one of ${JOB_STATE_ORDER.join(', ')}`)
 }
 
-async function listJobs({ handle, client, options, output, screen, signal }: JobsRun): Promise<void> {
-  const [state] = options.words.map(stateOf)
+async function jobsToList({ handle, options: { words, limit }, signal, withCopy }: JobsRun): Promise<Iterable<JobInfo<unknown, unknown>>> {
+  const [state] = words.map(stateOf)
+  const first = limit === undefined ? undefined : await handle.fetchFirst(limit, state, { signal })
+  return first ?? Iterator.from((await withCopy()).jobs(state)).take(limit ?? Infinity)
+}
+
+async function listJobs(run: JobsRun): Promise<void> {
+  const { client, output, screen, signal } = run
   const rows: string[][] = []
-  for (const job of Iterator.from(handle.jobs(state)).take(options.limit ?? Infinity)) {
+  for (const job of await jobsToList(run)) {
     const { id, attempt, worker, data, error = '' } = job
     await outputDrained(signal)
     if (output.isJson) output.value(plain(job))

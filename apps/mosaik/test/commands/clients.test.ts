@@ -125,3 +125,20 @@ it('a recovery waits for its ticket too', { tags: ['slow'] }, () =>
     expect(await mosaik(['group', 'orders', 'recover', '--setup', file])).toMatchObject([{ leader: ann.local.id }])
   }),
 )
+
+it('jobs ls --limit copies the queue only if the first jobs are large', { tags: ['slow'] }, () =>
+  simulate(async ({ node, mosaik }, world) => {
+    const jobs = (await node('ann')).database('shop').writer(defineWorkQueue('jobs'))
+    await jobs.add('first', { id: 'late', delay: '1h' })
+    await jobs.add('second', { id: 'soon' })
+    for (let i = 0; i < 6; i++) await jobs.add(LARGE)
+    const start = world.now
+    const first = await mosaik('jobs jobs ls --limit 2')
+    expect(world.now - start).toBeLessThan(3_000)
+    expect(await mosaik('jobs jobs ls waiting --limit 1')).toMatchObject([{ id: 'soon', data: 'second' }])
+    expect(await jobs.fetchFirst(7)).toBeUndefined()
+    const more = await mosaik('jobs jobs ls --limit 7')
+    expect([more.length, more.slice(0, 2)]).toEqual([7, first])
+    expect(first.map(({ id }) => id)).toEqual(['late', 'soon'])
+  }),
+)

@@ -16,11 +16,16 @@ export const COUNTS_KEY = ''
 
 /** Number of jobs that one step of `retryAll` or `removeAll` looks at. A command with that many ids stays below its size limit. */
 const BULK_STEP = 1_024
+/** Most bytes of the jobs that one answer lists. The replica encodes them without a pause. */
+const MAX_LISTED_BYTES = 4 * 2 ** 20
 
 /** Selects jobs by their state and age, among those with an order from `from` up to but without `end`. */
 export type JobSelection = readonly [state: JobState, finishedBefore: number | null, from: number, end: number | null]
 /** `next` is the `from` of the next step, if there is one. `end` excludes the jobs that are added later. */
 export type SelectedJobs = readonly [ids: readonly string[], next: number | null, end?: number]
+/** Asks for the jobs that were added first. The answer is null if they are too large, and from a replica of 0.13. */
+type FirstJobs = { readonly first: number; readonly state: JobState | null }
+export type ListedJob = readonly [id: string, job: Uint8Array, worker: PeerId | null]
 export type FetchedJob = readonly [job: Uint8Array, worker: PeerId | null] | null
 
 type QueueChange =
@@ -28,7 +33,7 @@ type QueueChange =
   | readonly [type: 'summary', controls: Controls, workers: readonly Worker[], counts: Record<JobState, number> | null]
 
 export const queueRemote: KindRemote<State> = {
-  /** The question is the id of a job, a `JobSelection`, the size of a sample, or null for the counts. */
+  /** The question is the id of a job, a `JobSelection`, `FirstJobs`, the size of a sample, or null for the counts. */
   answer(state, id) {
     if (id === null) return state.counts
     if (typeof id === 'number') {
@@ -36,6 +41,7 @@ export const queueRemote: KindRemote<State> = {
       return Array.from(index.byOrder.values().take(id), ({ spec }) => standIn(elements.data.dataOf(spec.data)))
     }
     if (Array.isArray(id)) return [...selectJobs(state.queue.index.byOrder, id as never), id[3] ?? state.queue.counters.order]
+    if (typeof id === 'object') return firstJobs(state.queue, id as FirstJobs)
     const { entries, workers } = state.queue
     const job = findJob(entries, id)
     return job === undefined ? null : [encodeJob(state.queue, job), assignedWorker(job, workers.byId)?.peer ?? null]
@@ -52,6 +58,18 @@ export function selectJobs(jobs: JobIndex['byOrder'], [state, before, from, end]
   const step = [...jobs.values(stateLabel(state), from).take(BULK_STEP)].filter(({ order }) => order < (end ?? Infinity))
   const ids = step.filter((job) => isSelected(job, state, before)).map(({ id }) => id)
   return [ids, step.length === BULK_STEP ? (step.at(-1) as Job).order + 1 : null]
+}
+
+function firstJobs(queue: JobQueue, { first, state }: FirstJobs): ListedJob[] | null {
+  const listed: ListedJob[] = []
+  let bytes = 0
+  for (const job of queue.index.byOrder.values(state === null ? undefined : stateLabel(state)).take(first)) {
+    const encoded = encodeJob(queue, job)
+    bytes += encoded.length + job.id.length
+    if (bytes > MAX_LISTED_BYTES) return null
+    listed.push([job.id, encoded, assignedWorker(job, queue.workers.byId)?.peer ?? null])
+  }
+  return listed
 }
 
 function encodeJob({ elements }: JobQueue, job: Job): Uint8Array {
