@@ -265,7 +265,7 @@ export class StoreMap<V> implements StoreView<V> {
   }
 
   localKeys(prefix: string): string[] {
-    return [...this.#access.keys().filter((key) => key.startsWith(prefix) && key !== KEEP_MARK && this.ttlOf(key) !== 0)]
+    return this.#access.keys(storedKey(prefix)).filter((key) => key !== KEEP_MARK && this.ttlOf(key) !== 0)
   }
 
   ttlOf(key: string): number | undefined {

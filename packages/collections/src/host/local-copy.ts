@@ -397,8 +397,14 @@ export class LocalCopy<State> {
    */
   async untilReadable(holds: () => boolean, wait: WaitOptions): Promise<void> {
     await this.#wakeups.until(() => this.unreadable !== undefined || holds(), wait)
+    const pause = this.pace()
+    if (pause !== undefined) await pause
+  }
+
+  /** Counts a loop that the current wakeup has woken. Returns what it must wait for, if there are many. */
+  pace(): Promise<void> | undefined {
     if (this.#woken.at !== this.#wakeups.value) this.#woken = { at: this.#wakeups.value, count: 0 }
-    if (++this.#woken.count > MAX_UNMEASURED) await timeSlice(this.clock).next()
+    return ++this.#woken.count > MAX_UNMEASURED ? timeSlice(this.clock).next() : undefined
   }
 
   /**

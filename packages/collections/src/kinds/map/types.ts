@@ -195,7 +195,8 @@ export interface MapStoreAccess<K, V> {
   assertCopy(): void
   get(key: K): V | undefined
   has(key: K): boolean
-  keys(): MapIterator<K>
+  /** Returns the text keys that start with `prefix`, and reads no others. */
+  keys(prefix: string): K[]
   ttlOf(key: K): number | undefined
   /** Returns the size of a key's encoded value, or undefined if the key has none. */
   sizeOf(key: K): number | undefined

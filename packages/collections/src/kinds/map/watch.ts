@@ -1,12 +1,13 @@
-import { ReaderPace, timeSlice } from '@mosaik/core/internal'
+import { ReaderPace, timeSlice, unwatchAbort, watchAbort } from '@mosaik/core/internal'
 import type { LocalCopy } from '../../host/local-copy.ts'
 import { isWithin, type KeyInterval } from './logic/key-range.ts'
-import { BulkRemoval, ChangeQueue, EntryChange, type HistoryItem, type HistoryListener } from './logic/history.ts'
+import { BulkRemoval, ChangeQueue, EntryChange, type HistoryItem } from './logic/history.ts'
 import type { RecordTree } from './logic/record-tree.ts'
 import { STEP_SIZE } from '../../logic/steps.ts'
 import { detached, type Stored } from '../../logic/values/stored.ts'
 import type { MapEntries } from './machine/entries.ts'
 import { within } from './machine/tree-map.ts'
+import { type RangeWatcher, type WatcherIndex, watcherIndexOf } from './watcher-index.ts'
 import type { MapEvent, Version } from '../../types/index.ts'
 
 /** Beyond this many unread writes, a watcher copies their values. Each would otherwise keep a whole slab in memory. */
@@ -31,11 +32,14 @@ export interface WatchInit<K, V> {
 }
 
 /** The iterator that `watch` returns. It collects changes from its creation on, and copies values only when it yields them. */
-export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, HistoryListener<Stored<V>> {
+export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, RangeWatcher<V> {
   readonly #init: WatchInit<K, V>
   readonly #entries: MapEntries<K, V>
   readonly #pace: ReaderPace
+  readonly #index: WatcherIndex<K, V>
   readonly #ended = new AbortController()
+  /** Defined while `next` waits for a change of the range. */
+  #idle: PromiseWithResolvers<void> | undefined
   /** The version to continue from, until the replica has reached it or is known never to reach it. */
   #since: Version | undefined
   /** The state at the call, until it has been yielded. */
@@ -61,8 +65,9 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
       this.#initial = { tree: this.#entries.tree.clone(), version: replica.version }
       this.#queue = new ChangeQueue()
     } else this.#resume()
-    this.#entries.history.listeners.add(this)
-    for (const each of [signal, closed]) each?.addEventListener('abort', this.#end)
+    this.#index = watcherIndexOf(replica)
+    this.#index.add(this, init.interval)
+    for (const each of [signal, closed]) watchAbort(each, this.#end)
     if (signal?.aborted === true || closed.aborted) this.#end()
   }
 
@@ -85,7 +90,7 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
         continue
       }
       if (!this.#hasEvent()) {
-        await this.#init.replica.untilReadable(this.#hasEvent, { signal }).catch(this.#end)
+        await this.#untilWoken().catch(this.#end)
         continue
       }
       const taken = this.#take()
@@ -115,8 +120,22 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     if (queue.isOverfull && queue.writes > 1) this.#queue = undefined // a reader that keeps up gets writes of any size
   }
 
-  replaced(texts?: readonly string[]): void {
-    if (texts?.some((text) => isWithin(this.#init.interval, text)) !== false) this.#queue = undefined
+  replaced(): void {
+    this.#queue = undefined
+  }
+
+  wake(): void {
+    this.#idle?.resolve()
+    this.#idle = undefined
+  }
+
+  /** A watcher that waits for a version or a copy looks at each change of the replica. Any other waits for the index. */
+  async #untilWoken(): Promise<void> {
+    const { replica } = this.#init
+    if (this.#since !== undefined || replica.part?.hasCopy === false || this.#index.hasEnded)
+      return await replica.untilReadable(this.#hasEvent, { signal: this.#ended.signal })
+    await (this.#idle ??= Promise.withResolvers()).promise
+    await replica.pace()
   }
 
   readonly #hasEvent = (): boolean => {
@@ -190,10 +209,11 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
 
   readonly #end = (): void => {
     const { signal, closed } = this.#init
-    for (const each of [signal, closed]) each?.removeEventListener('abort', this.#end)
-    this.#entries.history.listeners.delete(this)
+    for (const each of [signal, closed]) unwatchAbort(each, this.#end)
+    this.#index.delete(this)
     this.#initial = this.#queue = this.#since = undefined
     this.#ended.abort()
+    this.wake()
   }
 }
 

@@ -32,22 +32,27 @@ export class SetReaderHandle<T>
     return this.state.union(other)
   }
   intersection<U>(other: ReadonlySetLike<U>): Set<T & U> {
-    return this.state.intersection(other)
+    return this.state.intersection(this.#operand(other))
   }
   difference<U>(other: ReadonlySetLike<U>): Set<T> {
-    return this.state.difference(other)
+    return this.state.difference(this.#operand(other))
   }
   symmetricDifference<U>(other: ReadonlySetLike<U>): Set<T | U> {
     return this.state.symmetricDifference(other)
   }
   isSubsetOf(other: ReadonlySetLike<unknown>): boolean {
-    return this.state.isSubsetOf(other)
+    return this.state.isSubsetOf(this.#operand(other))
   }
   isSupersetOf(other: ReadonlySetLike<unknown>): boolean {
     return this.state.isSupersetOf(other)
   }
   isDisjointFrom(other: ReadonlySetLike<unknown>): boolean {
-    return this.state.isDisjointFrom(other)
+    return this.state.isDisjointFrom(this.#operand(other))
+  }
+
+  /** The state of another replicated Set can be searched without reading it all. */
+  #operand<U>(other: ReadonlySetLike<U>): ReadonlySetLike<U> {
+    return other instanceof SetReaderHandle ? (other as SetReaderHandle<U>).state : other
   }
 }
 

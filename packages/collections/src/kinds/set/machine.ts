@@ -141,35 +141,67 @@ export class SetState<T> implements ReadonlySet<T> {
   }
 
   intersection<U>(other: ReadonlySetLike<U>): Set<T & U> {
-    return this.#where(this.#read(other), true) as Set<T & U>
+    const isInOther = this.#lookupIn(other)
+    if (isInOther !== undefined) return this.#valuesOf(this.tree.keys().filter(isInOther)) as Set<T & U>
+    const shared = this.#textsOf(other).filter((text): text is string => this.#holds(text))
+    return this.#valuesOf([...new Set(shared)].toSorted()) as Set<T & U>
   }
 
   difference<U>(other: ReadonlySetLike<U>): Set<T> {
-    return this.#where(this.#read(other), false)
+    const isInOther = this.#lookupIn(other) ?? this.#scan(other)
+    return this.#valuesOf(this.tree.keys().filter((text) => !isInOther(text)))
   }
 
   symmetricDifference<U>(other: ReadonlySetLike<U>): Set<T | U> {
     const texts = this.#read(other)
-    const either: Set<T | U> = this.#where(texts, false)
+    const either: Set<T | U> = this.#valuesOf(this.tree.keys().filter((text) => !texts.has(text)))
     for (const [text, value] of texts) if (!this.tree.has(text)) either.add(value)
     return either
   }
 
   isSubsetOf(other: ReadonlySetLike<unknown>): boolean {
-    const texts = this.#read(other)
-    if (this.size > texts.size) return false
-    for (const text of this.tree.keys()) if (!texts.has(text)) return false
-    return true
+    if (this.size > other.size) return false
+    return this.tree.keys().every(this.#lookupIn(other) ?? this.#scan(other))
   }
 
   isSupersetOf(other: ReadonlySetLike<unknown>): boolean {
-    for (const text of this.#read(other).keys()) if (!this.tree.has(text)) return false
-    return true
+    return this.#textsOf(other).every((text) => this.#holds(text))
   }
 
   isDisjointFrom(other: ReadonlySetLike<unknown>): boolean {
-    for (const text of this.#read(other).keys()) if (this.tree.has(text)) return false
-    return true
+    const isInOther = this.#lookupIn(other)
+    return !(isInOther === undefined ? this.#textsOf(other).some((text) => this.#holds(text)) : this.tree.keys().some(isInOther))
+  }
+
+  /**
+   * Returns a test of whether `other` has an element of this set, if `other` is the larger one and need not be read for that. It must be
+   * read if this set's type may convert its elements, or if it may compare objects by identity.
+   */
+  #lookupIn(other: ReadonlySetLike<unknown>): ((text: string) => boolean) | undefined {
+    const { schema, hasCodec } = this.#element.typing
+    if (!(this.size < other.size) || hasCodec) return undefined
+    if (other instanceof SetState) {
+      const theirs = other.#element.typing
+      const isSameSchema = schema === undefined ? theirs.schema === undefined : theirs.schema?.equals(schema) === true
+      return isSameSchema && !theirs.hasCodec ? (text) => other.tree.has(text) : undefined
+    }
+    if (schema !== undefined || this.tree.keys().some((text) => isObject(keyOfText(text)))) return undefined
+    return (text) => other.has(keyOfText(text))
+  }
+
+  /** Like `lookupIn`, by reading all of `other`. */
+  #scan(other: ReadonlySetLike<unknown>): (text: string) => boolean {
+    const texts = new Set(this.#textsOf(other))
+    return (text) => texts.has(text)
+  }
+
+  /** Yields the encoded form of each element of `other`, or undefined if it has none. */
+  #textsOf(other: ReadonlySetLike<unknown>): IteratorObject<string | undefined> {
+    return Iterator.from(other.keys()).map((value) => findKeyText(this.#element, value as T, this.tree))
+  }
+
+  #holds(text: string | undefined): boolean {
+    return text !== undefined && this.tree.has(text)
   }
 
   /**
@@ -190,14 +222,16 @@ export class SetState<T> implements ReadonlySet<T> {
     return texts
   }
 
-  #where(texts: ReadonlyMap<string, unknown>, isThere: boolean): Set<T> {
+  #valuesOf(texts: Iterable<string>): Set<T> {
     const found = new Set<T>()
-    for (const text of this.tree.keys()) if (texts.has(text) === isThere) found.add(this.#element.valueOf(keyOfText(text)))
+    for (const text of texts) found.add(this.#element.valueOf(keyOfText(text)))
     return found
   }
 }
 
 showAs(SetState, (set) => new Set(set))
+
+const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null
 
 function* elementsOf<T>(tree: KeyTree<undefined>, element: Element<T>): Generator<T, undefined> {
   for (const text of tree.keys()) yield element.valueOf(keyOfText(text))

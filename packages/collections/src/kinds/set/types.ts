@@ -1,7 +1,7 @@
 import type { CallOptions } from '@mosaik/raft'
 import type { Collection, Lagged, Reset, Write, Wrote } from '../../types/collection.ts'
 
-/** The other operand of a set operation. Its elements are read through `keys()` and compared by value. */
+/** The other operand of a set operation. Its elements are compared by value. A larger operand is asked with `has` where that is enough. */
 export interface SetLike<T> {
   readonly size: number
   has(value: T): boolean

@@ -54,6 +54,11 @@ export class Schema {
     return this.#storesRejected
   }
 
+  /** Whether both wrap the same schema of the program. */
+  equals(other: Schema): boolean {
+    return this.#schema === other.#schema
+  }
+
   /** Returns the schema's output for `value`, or undefined if the schema rejects it. */
   parse(value: unknown): unknown {
     try {

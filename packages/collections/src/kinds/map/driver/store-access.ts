@@ -34,7 +34,16 @@ export function storeAccess<K, V>(replica: LocalCopy<MapEntries<K, V>>, fetch: F
     assertCopy: () => replica.part?.assertCopy(),
     get: (key) => replica.state.get(key),
     has: (key) => replica.state.has(key),
-    keys: () => replica.state.keys(),
+    keys(prefix) {
+      const { key: element, tree } = replica.state
+      const { from, to } = intervalOf({ prefix })
+      const keys: K[] = []
+      for (const text of tree.keys(from)) {
+        if (text >= to) break
+        keys.push(element.valueOf(keyOfText(text)))
+      }
+      return keys
+    },
     ttlOf: (key) => ttlIn(replica.state, key, replica),
     sizeOf: (key) => {
       const { key: element, tree } = replica.machine.state

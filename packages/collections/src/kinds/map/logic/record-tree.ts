@@ -195,8 +195,8 @@ export class RecordTree<V> implements StampedTree<V> {
     for (const page of this.#pages.values()) yield page.columns()
   }
 
-  *keys(): Generator<string, undefined> {
-    for (const page of this.#pages.values()) for (let i = 0; i < page.size; i++) yield page.keyAt(i)
+  *keys(from?: string): Generator<string, undefined> {
+    for (const [page, first] of this.#pagesFrom(from)) for (let i = first; i < page.size; i++) yield page.keyAt(i)
   }
 
   *values(): Generator<V, undefined> {

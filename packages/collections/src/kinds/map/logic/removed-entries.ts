@@ -26,6 +26,13 @@ export class RemovedEntries<V> {
     return size === this.size ? this : new RemovedEntries(pages, size, Math.ceil((this.bytes * size) / this.size))
   }
 
+  /** The lowest and the highest key, or undefined if there are no entries. */
+  get span(): readonly [first: string, last: string] | undefined {
+    const first = this.#pages.find(({ size }) => size > 0)
+    const last = this.#pages.findLast(({ size }) => size > 0)
+    return first && last && [first.keyAt(0), last.keyAt(last.size - 1)]
+  }
+
   *keys(): Generator<string, undefined> {
     for (const page of this.#pages) for (let i = 0; i < page.size; i++) yield page.keyAt(i)
   }
