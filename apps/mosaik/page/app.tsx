@@ -1,7 +1,8 @@
 import type { VNode } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useRef } from 'preact/hooks'
 import { referenceOf } from '../src/monitor/collections.ts'
 import type { PageState } from '../src/ui/types.ts'
+import { OldData, useOldAge } from './age.tsx'
 import { DetailsPanel } from './details/details.tsx'
 import { Headline } from './headline.tsx'
 import { Lists } from './lists.tsx'
@@ -12,19 +13,24 @@ import { NetworkMap } from './map/map.tsx'
 import type { Focus } from './map/map.tsx'
 import { Now } from './now.tsx'
 import { displayName } from './parts.tsx'
-import { HOME, useSelection } from './route.ts'
+import { HOME, useReveal, useSearch, useVisit } from './route.ts'
 import type { Selection } from './route.ts'
+import { WriteList } from './writes.tsx'
 
 export function App(): VNode {
   const { value: page, contact } = useLive<PageState>('api/overview', 'picture')
-  const selection = useSelection()
-  const [search, setSearch] = useState('')
+  const isLost = contact === 'lost' || contact === 'refused'
+  const age = useOldAge(page, isLost)
+  const visit = useVisit()
+  const { selection } = visit
+  useReveal(visit, page !== undefined)
+  const [search, setSearch] = useSearch()
   const field = useRef<HTMLInputElement>(null)
   useEffect(() => {
     const onKey = (event: KeyboardEvent): void => {
-      const isTyping = event.target instanceof HTMLInputElement || event.target instanceof HTMLTextAreaElement
+      const isTyping = event.target instanceof HTMLElement && event.target.matches('input, textarea, select')
       if (event.key === 'Escape') {
-        if (isTyping) event.target.blur()
+        if (isTyping) (event.target as HTMLElement).blur()
         else location.hash = HOME
       }
       if (event.key !== '/' || isTyping || event.ctrlKey || event.metaKey) return
@@ -35,15 +41,15 @@ export function App(): VNode {
     return () => removeEventListener('keydown', onKey)
   }, [])
   useEffect(() => {
-    if (page !== undefined) document.title = `${page.notices.length > 0 ? `(${page.notices.length}) ` : ''}${page.network} · mosaik`
-  }, [page])
+    if (page !== undefined) document.title = titleOf(page, age !== undefined)
+  }, [page, age])
   const wanted = search.trim().toLowerCase()
   if (contact === 'locked') return <LoginForm />
-  if (page === undefined) return <p class="waiting">{contact === 'lost' ? 'mosaik ui does not answer. Is it running?' : ''}</p>
+  if (page === undefined) return <p class="waiting">{age !== undefined ? 'mosaik ui does not answer. Is it running?' : ''}</p>
   const chosen = page.groups.find(({ id }) => id === selection?.id)
   const leaders = leadersOf(chosen === undefined ? page.groups : [chosen])
   return (
-    <div class={`page ${selection === undefined ? '' : 'with-details'}`}>
+    <div class={`page ${selection === undefined ? '' : 'with-details'} ${age === undefined ? '' : 'old'}`}>
       <Headline page={page}>
         <input
           ref={field}
@@ -54,11 +60,7 @@ export function App(): VNode {
           value={search}
           onInput={(event) => setSearch(event.currentTarget.value)}
         />
-        {contact === 'lost' && (
-          <span class="lost" role="status">
-            connection lost
-          </span>
-        )}
+        {age !== undefined && <OldData age={age} isLost={isLost} />}
       </Headline>
       <main>
         <section class="card" id="map">
@@ -67,9 +69,21 @@ export function App(): VNode {
         </section>
         <Lists page={page} selection={selection} search={wanted} />
       </main>
-      <aside>{selection === undefined ? <Now page={page} /> : <DetailsPanel page={page} selection={selection} />}</aside>
+      <aside>
+        {selection === undefined ? (
+          <Now page={page} isOld={age !== undefined} />
+        ) : (
+          <DetailsPanel key={visit.hash} page={page} selection={selection} />
+        )}
+      </aside>
+      <WriteList />
     </div>
   )
+}
+
+function titleOf({ notices, network }: PageState, isOld: boolean): string {
+  if (isOld) return `(old data) ${network} · mosaik`
+  return `${notices.length > 0 ? `(${notices.length}) ` : ''}${network} · mosaik`
 }
 
 /** Explains the symbols on the map. `led` describes the groups whose leaders have a star. */

@@ -1,9 +1,8 @@
 import type { ComponentChildren, VNode } from 'preact'
-import { isCritical } from '../src/monitor/advice.ts'
 import { troubleOfClient } from '../src/monitor/clients.ts'
 import type { PageState } from '../src/ui/types.ts'
+import { groupStatus, isDown, type Tone } from './health.ts'
 import { HOME, hrefOf } from './route.ts'
-import type { Tone } from './parts.tsx'
 
 /** The top bar, which summarizes the network in one line. */
 export function Headline({ page, children }: { readonly page: PageState; readonly children: ComponentChildren }): VNode {
@@ -11,10 +10,9 @@ export function Headline({ page, children }: { readonly page: PageState; readonl
   const nodes = page.nodes.filter(({ isClient }) => isClient !== true)
   const clients = page.nodes.length - nodes.length
   const troubled = page.clients.find((client) => troubleOfClient(client) !== undefined)
-  const up = nodes.filter(({ status }) => status !== 'unreachable').length
-  const inNeed = groups.filter((group) => group.health === 'at-risk' || isCritical(group))
-  const [first] = inNeed
-  const isStopped = inNeed.some(isCritical)
+  const up = nodes.filter((node) => !isDown(node)).length
+  // Without a running node, the absence of trouble means nothing.
+  const calm = up > 0 ? 'good' : 'quiet'
   const logged = warnings.length + omitted.warnings
   return (
     <header class="top">
@@ -27,8 +25,8 @@ export function Headline({ page, children }: { readonly page: PageState; readonl
       </a>
       <nav aria-label="State of the network">
         <Figure
-          href="#/"
-          tone={up < nodes.length ? 'bad' : 'good'}
+          href="#/nodes"
+          tone={up < nodes.length || up === 0 ? 'bad' : 'good'}
           value={up < nodes.length ? `${up} of ${nodes.length}` : up}
           text="nodes up"
         />
@@ -40,13 +38,8 @@ export function Headline({ page, children }: { readonly page: PageState; readonl
             text={clients === 1 ? 'client' : 'clients'}
           />
         )}
-        <Figure
-          href={first === undefined ? HOME : hrefOf('group', first.id)}
-          tone={first === undefined ? 'good' : isStopped ? 'bad' : 'warn'}
-          value={inNeed.length}
-          text={inNeed.length === 1 ? 'group at risk' : 'groups at risk'}
-        />
-        <Figure href={HOME} tone={logged > 0 ? 'warn' : 'good'} value={logged} text={logged === 1 ? 'warning' : 'warnings'} />
+        <GroupFigures groups={groups} calm={calm} />
+        <Figure href="#/warnings" tone={logged > 0 ? 'warn' : calm} value={logged} text={logged === 1 ? 'warning' : 'warnings'} />
       </nav>
       {canWrite && (
         <span class="badge" title="Started with --write">
@@ -56,6 +49,28 @@ export function Headline({ page, children }: { readonly page: PageState; readonl
       {children}
     </header>
   )
+}
+
+/** Counts the groups in each state other than healthy, the worst first. */
+function GroupFigures({ groups, calm }: Pick<PageState, 'groups'> & { readonly calm: Tone }): VNode {
+  const unwell = groups.map((group) => ({ id: group.id, ...groupStatus(group) })).filter(({ tone }) => tone !== 'good')
+  if (unwell.length === 0) return <Figure href="#/groups" tone={calm} value={0} text="groups at risk" />
+  const figures = Array.from(
+    Map.groupBy(unwell, ({ text }) => text),
+    ([text, those]) => {
+      const [{ id, tone }] = those as [(typeof unwell)[number]]
+      return (
+        <Figure
+          key={text}
+          href={hrefOf('group', id)}
+          tone={tone}
+          value={those.length}
+          text={`${those.length === 1 ? 'group' : 'groups'} ${text}`}
+        />
+      )
+    },
+  )
+  return <>{figures}</>
 }
 
 function Figure({

@@ -1,41 +1,18 @@
 /**
  * Formats values for the page. They arrive as JSON, in which tagged objects such as `{"$bigint": "7"}` stand for types
- * that JSON lacks.
+ * that JSON lacks. A truncated value is not JSON, and is returned unchanged.
  */
+import { displayOf, isCut } from '../src/ui/display.ts'
 
-/**
- * Formats a value on one line: text as it is, everything else like a JavaScript literal. A truncated value is not JSON
- * and is returned unchanged.
- */
+/** Formats a value on one line. */
 export function inlineText(json: string): string {
-  const value = parsed(json)
-  return value === undefined ? json : typeof value === 'string' ? value : written(value)
+  return isCut(json) ? json : displayOf(JSON.parse(json))
 }
 
-/** Formats a value for editing: text as it is, everything else as indented JSON. */
+/** Formats a value for reading: a text with its line breaks, and a list or an object as indented JSON. */
 export function pretty(json: string): string {
-  const value = parsed(json)
-  if (value === undefined) return json
-  return typeof value === 'string' ? value : JSON.stringify(value, null, 2)
-}
-
-export function isCut(json: string): boolean {
-  return parsed(json) === undefined
-}
-
-function parsed(json: string): unknown {
-  try {
-    return JSON.parse(json)
-  } catch {
-    return undefined
-  }
-}
-
-function written(value: unknown): string {
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value)
-  if (Array.isArray(value)) return `[${value.map(written).join(', ')}]`
-  const fields = Object.entries(value)
-  const [[name, inner] = ['', undefined]] = fields
-  if (fields.length === 1 && name.startsWith('$') && typeof inner === 'string') return inner
-  return fields.length === 0 ? '{}' : `{ ${fields.map(([field, each]) => `${field}: ${written(each)}`).join(', ')} }`
+  if (isCut(json)) return json
+  const value: unknown = JSON.parse(json)
+  if (typeof value === 'string' && value.includes('\n')) return value
+  return typeof value === 'object' ? JSON.stringify(value, null, 2) : displayOf(value)
 }

@@ -14,6 +14,8 @@ export interface ListColumn<T> {
   /** Whether the column is shown only if the list is wide. */
   readonly isMinor?: boolean
   readonly cell: (row: T) => ComponentChildren
+  /** A remark that follows the cell's contents. */
+  readonly note?: (row: T) => ComponentChildren
 }
 
 export interface ListProps<T> {
@@ -72,6 +74,7 @@ export function List<T>({ title, kind, rows, columns, idOf, selection, empty, om
                           {column.cell(row)}
                         </a>
                       )}
+                      {column.note?.(row)}
                     </td>
                   ))}
                 </tr>

@@ -3,9 +3,10 @@ import { activityOf, referenceOf } from '../src/monitor/collections.ts'
 import type { CollectionState, GroupState } from '../src/monitor/index.ts'
 import type { PageFunction, PageNode, PageState, PageStream } from '../src/ui/types.ts'
 import { formatCount, formatDuration, formatLatency } from '../src/terminal/units.ts'
+import { groupStatus, runningAmong, streamStatus } from './health.ts'
 import { List } from './list.tsx'
 import type { ListColumn } from './list.tsx'
-import { displayName, Failures, HEALTH, Pips, Spark, StatusLabel, versionedName } from './parts.tsx'
+import { displayName, Failures, HealthLabel, Pips, Spark, StatusLabel, versionedName } from './parts.tsx'
 import type { Selection } from './route.ts'
 import { USAGE_COLUMNS } from './usage.tsx'
 
@@ -28,8 +29,8 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
         <List
           title="Databases"
           kind="group"
-          rows={databases.filter(({ name, kind }) => fits(name, kind))}
-          columns={DATABASE_COLUMNS}
+          rows={databases.filter((each) => fits(displayName(each), each.kind))}
+          columns={[nameColumn(groups), ...DATABASE_COLUMNS]}
           idOf={({ group }) => group}
           selection={selection}
           empty={ifEmpty('No node has a database open.')}
@@ -38,17 +39,17 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
       <List
         title="Collections"
         kind="collection"
-        rows={collections.filter(({ name, kind, database }) => fits(name, kind, database?.name)).toSorted(byDatabase)}
-        columns={COLLECTION_COLUMNS}
+        rows={collections.filter((each) => fits(fullNameOf(each), each.kind)).toSorted(byDatabase)}
+        columns={[nameColumn(groups), ...COLLECTION_COLUMNS]}
         idOf={referenceOf}
         selection={selection}
-        empty={ifEmpty('No node has a collection open.')}
+        empty={ifEmpty('No running node reports a collection.')}
         omitted={page.omitted.collections}
       />
       <List
         title="Groups"
         kind="group"
-        rows={groups.filter(({ name, kind }) => fits(name, kind))}
+        rows={groups.filter((each) => fits(displayName(each), each.kind))}
         columns={groupColumns(names)}
         idOf={({ id }) => id}
         selection={selection}
@@ -57,8 +58,8 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
       <List
         title="Streams"
         kind="stream"
-        rows={streams.filter(({ name }) => fits(name))}
-        columns={streamColumns(new Set(nodes.filter(({ status }) => status === 'unreachable').map(({ peerId }) => peerId)))}
+        rows={streams.filter((each) => fits(displayName(each)))}
+        columns={streamColumns(nodes)}
         idOf={({ id }) => id}
         selection={selection}
         empty={ifEmpty('No node offers a stream.')}
@@ -97,24 +98,28 @@ function byNeed(a: PageNode, b: PageNode): number {
 function groupColumns(names: ReadonlyMap<string, string>): readonly ListColumn<GroupState>[] {
   return [
     { title: 'Name', cell: displayName },
-    { title: 'State', cell: ({ health }) => <StatusLabel tone={HEALTH[health].tone}>{HEALTH[health].text}</StatusLabel> },
+    { title: 'State', cell: (group) => <HealthLabel group={group} /> },
     { title: 'Leader', isText: true, isExtra: true, cell: ({ leader }) => (leader === undefined ? 'none' : names.get(leader)) },
     { title: 'Voters up', cell: (group) => <Pips group={group} /> },
     {
       title: 'May lose',
       isNumber: true,
       isExtra: true,
-      cell: ({ mayLose, health }) => (health === 'unknown' ? '–' : Math.max(0, mayLose)),
+      cell: ({ mayLose, health }) => (health === 'unknown' || health === 'stopped' ? '–' : Math.max(0, mayLose)),
     },
-    { title: 'Term', isNumber: true, isExtra: true, cell: ({ term }) => term },
+    { title: 'Term', isNumber: true, isExtra: true, cell: ({ term }) => term || '–' },
   ]
 }
 
-/** Returns the columns of the stream table. They leave out producers and consumers on the nodes in `gone`. */
-function streamColumns(gone: ReadonlySet<string>): readonly ListColumn<PageStream>[] {
-  const there = (ends: PageStream['producers']): PageStream['producers'] => ends.filter(({ peerId }) => !gone.has(peerId))
+/** Returns the columns of the stream table. They leave out producers and consumers on nodes that are down. */
+function streamColumns(nodes: readonly PageNode[]): readonly ListColumn<PageStream>[] {
+  const there = (ends: PageStream['producers']): PageStream['producers'] => runningAmong(ends, nodes)
+  const noteOn = (stream: PageStream): VNode | undefined => {
+    const { tone, text } = streamStatus(stream, nodes)
+    return tone === 'bad' ? <StatusLabel tone={tone}>{text}</StatusLabel> : undefined
+  }
   return [
-    { title: 'Name', cell: displayName },
+    { title: 'Name', cell: displayName, note: noteOn },
     { title: 'From', isText: true, isExtra: true, cell: ({ producers }) => endsOf(there(producers)) },
     { title: 'To', isText: true, isExtra: true, cell: ({ consumers }) => endsOf(there(consumers)) },
     { title: 'Lately', cell: ({ trend }) => <Spark values={trend} /> },
@@ -156,15 +161,23 @@ const FUNCTION_COLUMNS: readonly ListColumn<PageFunction>[] = [
   { title: 'Failed/s', isNumber: true, cell: ({ rate }) => <Failures count={rate?.failed} /> },
 ]
 
+function fullNameOf(each: CollectionState): string {
+  return (each.database === undefined ? '' : `${displayName(each.database)} / `) + versionedName(each)
+}
+
+/** Returns the first column of databases and collections. It shows the state of a group that is not healthy. */
+function nameColumn(groups: readonly GroupState[]): ListColumn<CollectionState> {
+  const unwell = new Map(groups.filter((group) => groupStatus(group).tone !== 'good').map((group) => [group.id, group]))
+  return { title: 'Name', cell: fullNameOf, note: ({ group }) => unwell.has(group) && <HealthLabel group={unwell.get(group)} /> }
+}
+
 const DATABASE_COLUMNS: readonly ListColumn<CollectionState>[] = [
-  { title: 'Name', cell: displayName },
   { title: 'Collections', isNumber: true, cell: ({ size }) => formatCount(size) },
   ...USAGE_COLUMNS,
   { title: 'Copies', isNumber: true, isExtra: true, cell: ({ replicas }) => replicas.length },
 ]
 
 const COLLECTION_COLUMNS: readonly ListColumn<CollectionState>[] = [
-  { title: 'Name', cell: (each) => (each.database === undefined ? '' : `${displayName(each.database)} / `) + versionedName(each) },
   { title: 'Kind', isExtra: true, cell: ({ kind }) => kind },
   { title: 'Entries', isNumber: true, cell: ({ size }) => formatCount(size) },
   ...USAGE_COLUMNS.map((column) => ({ ...column, isMinor: column.isExtra === true })),

@@ -6,6 +6,8 @@ import { useEffect, useState } from 'preact/hooks'
  * - `lost`: the server does not respond, and the page keeps retrying.
  * - `locked`: the server requires a token.
  * - `refused`: the server reported an error, which is in `message`.
+ *
+ * The state is `live` only once a value for the current path has arrived.
  */
 export type ConnectionState = 'waiting' | 'live' | 'lost' | 'locked' | 'refused'
 
@@ -20,26 +22,43 @@ export interface Live<T> {
   readonly isOver: boolean
 }
 
+interface LiveOptions<T, Event> {
+  /** Combines the previous value with a new event. */
+  readonly merge?: (before: T | undefined, event: Event) => T
+  /** Whether the stream is meant to end. Any other stream is requested again after its end or an error. */
+  readonly isFinite?: boolean
+}
+
 const NOTHING = { value: undefined, contact: 'waiting', message: undefined, isOver: false } as const
 const AGAIN_MS = 2_000
+/** Time for which a request waits for its answer, ms. The server gives up on a write sooner, unless it hangs. */
+const ANSWER_MS = 60_000
+const RECONNECT = 'mosaik-reconnect'
+
+/** Opens all event streams again. A browser does not notice that a connection has died silently, as in a broken tunnel. */
+export function reconnect(): void {
+  document.dispatchEvent(new CustomEvent(RECONNECT))
+}
 
 /**
- * Subscribes to the server-sent events with this name. `merge` combines the previous value with a new event. A hidden
- * window disconnects, because browsers allow only six connections per server.
+ * Subscribes to the server-sent events with this name. A hidden window disconnects, because browsers allow only six
+ * connections per server.
  */
-export function useLive<T, Event = T>(path: string | undefined, name: string, merge?: (before: T | undefined, event: Event) => T): Live<T> {
-  const [live, setLive] = useState<Live<T>>(NOTHING)
+export function useLive<T, Event = T>(path: string | undefined, name: string, options: LiveOptions<T, Event> = {}): Live<T> {
+  const { merge, isFinite = false } = options
+  const [live, setLive] = useState<Live<T> & { readonly path?: string }>(NOTHING)
   useEffect(() => {
-    // The old value stays until a new one arrives, so that the layout does not jump while the user types.
-    setLive(({ value }) => ({ ...NOTHING, value }))
     if (path === undefined) return undefined
     let source: EventSource | undefined
     let timer: ReturnType<typeof setTimeout> | undefined
     let isOver = false
+    const update = (change: Partial<Live<T>>): void =>
+      setLive((before) => ({ ...(before.path === path ? before : NOTHING), value: before.value, ...change, path }))
     const end = (change: Partial<Live<T>>): void => {
-      isOver = true
-      source?.close()
-      setLive((before) => ({ ...before, ...change, isOver }))
+      stop()
+      isOver = isFinite
+      update({ ...change, isOver })
+      if (!isOver) timer = setTimeout(begin, AGAIN_MS)
     }
     const begin = (): void => {
       let latest: T | undefined
@@ -48,7 +67,7 @@ export function useLive<T, Event = T>(path: string | undefined, name: string, me
       own.addEventListener(name, ({ data }: MessageEvent<string>) => {
         const event = JSON.parse(data) as Event
         latest = merge === undefined ? (event as unknown as T) : merge(latest, event)
-        setLive({ ...NOTHING, value: latest, contact: 'live' })
+        update({ ...NOTHING, value: latest, contact: 'live' })
       })
       own.addEventListener('end', () => end({}))
       own.addEventListener('problem', ({ data }: MessageEvent<string>) =>
@@ -62,7 +81,7 @@ export function useLive<T, Event = T>(path: string | undefined, name: string, me
       const status = isRefused ? await statusOf() : 0
       if (isOver || own !== source) return
       const isLocked = status === 401 // stays locked until the page is reloaded with a token
-      setLive((before) => ({ ...before, contact: isLocked ? 'locked' : 'lost' }))
+      update({ contact: isLocked ? 'locked' : 'lost' })
       if (isRefused && !isLocked) timer = setTimeout(begin, AGAIN_MS)
     }
     const stop = (): void => {
@@ -70,19 +89,21 @@ export function useLive<T, Event = T>(path: string | undefined, name: string, me
       source = undefined
       clearTimeout(timer)
     }
-    const onSeen = (): void => {
+    const restart = (): void => {
       stop()
       if (!document.hidden && !isOver) begin()
     }
-    onSeen()
-    document.addEventListener('visibilitychange', onSeen)
+    restart()
+    const left = new AbortController()
+    for (const event of ['visibilitychange', RECONNECT]) document.addEventListener(event, restart, { signal: left.signal })
     return () => {
       isOver = true
-      document.removeEventListener('visibilitychange', onSeen)
+      left.abort()
       stop()
     }
   }, [path])
-  return live
+  // The old value stays until a new one arrives, so that the layout does not jump while the user types.
+  return live.path === path ? live : { ...NOTHING, value: live.value }
 }
 
 /**
@@ -111,12 +132,25 @@ export function useFetch<T>(path: string, stamp: number): T | undefined {
   return answer?.path === path ? answer.value : undefined
 }
 
-/** Posts JSON and resolves with the response. Rejects with the server's error message. */
-export async function post<T>(path: string, body: unknown): Promise<T> {
-  const response = await fetch(path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) })
-  const answer = (await response.json()) as T & { readonly message?: string }
-  if (!response.ok) throw new Error(answer.message ?? response.statusText)
-  return answer
+/** A request that has failed. `code` is the server's error code, or `NO_ANSWER`. */
+export class RequestError extends Error {
+  readonly code: string | undefined
+
+  constructor(message: string, code: string | undefined) {
+    super(message)
+    this.code = code
+  }
+}
+
+export const NO_ANSWER = 'no answer'
+
+/** Posts JSON. Rejects with a `RequestError`. */
+export async function post(path: string, body: unknown): Promise<void> {
+  const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+  const answer = await fetch(path, { ...request, signal: AbortSignal.timeout(ANSWER_MS) })
+    .then(async (response) => ({ ...((await response.json()) as Partial<Pick<RequestError, 'message' | 'code'>>), isOk: response.ok }))
+    .catch(() => ({ message: 'mosaik ui does not answer', code: NO_ANSWER, isOk: false }))
+  if (!answer.isOk) throw new RequestError(answer.message ?? 'the request was refused', answer.code)
 }
 
 /** Returns `text` once it has not changed for `ms` milliseconds. */

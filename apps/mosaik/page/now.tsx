@@ -1,15 +1,22 @@
 import type { VNode } from 'preact'
 import type { PageState } from '../src/ui/types.ts'
 import { formatDuration } from '../src/terminal/units.ts'
+import { isDown } from './health.ts'
 import { Rates } from './rates.tsx'
 import { DetailsLink } from './parts.tsx'
 import { TimelineList } from './timeline.tsx'
 
+interface NowProps {
+  readonly page: PageState
+  /** Whether the server has stopped sending new data. */
+  readonly isOld: boolean
+}
+
 /** The side panel while nothing is selected: alerts, the timeline, stream rates and warnings. */
-export function Now({ page }: { readonly page: PageState }): VNode {
+export function Now({ page, isOld }: NowProps): VNode {
   return (
     <>
-      <Notices notices={page.notices} />
+      <Notices page={page} isOld={isOld} />
       <section class="card" id="timeline">
         <h2>Timeline</h2>
         <TimelineList events={page.timeline} now={page.now} />
@@ -31,11 +38,14 @@ export function Now({ page }: { readonly page: PageState }): VNode {
   )
 }
 
-function Notices({ notices }: Pick<PageState, 'notices'>): VNode {
+function Notices({ page: { notices, nodes }, isOld }: NowProps): VNode {
+  const isDeserted = nodes.every(isDown)
   return (
     <section class="card notices" aria-live="polite">
       <h2>Needs attention</h2>
-      {notices.length === 0 && (
+      {isDeserted && <p class="cause critical">No node of this network answers.</p>}
+      {isOld && <p class="empty">This may have changed, because the data is old.</p>}
+      {notices.length === 0 && !isDeserted && !isOld && (
         <p class="well">Nothing. Every group may lose a member, no stream loses items, no function is failing, and no job has failed.</p>
       )}
       <ul>

@@ -1,26 +1,25 @@
 import type { ComponentChildren, VNode } from 'preact'
 import type { CollectionState, GroupState } from '../src/monitor/index.ts'
 import { formatCount } from '../src/terminal/units.ts'
+import { groupStatus, type Tone } from './health.ts'
 import { hrefOf } from './route.ts'
 import type { SelectionKind } from './route.ts'
-
-export type Tone = 'good' | 'warn' | 'bad' | 'quiet'
-
-export const HEALTH: Readonly<Record<GroupState['health'], { readonly tone: Tone; readonly text: string }>> = {
-  ok: { tone: 'good', text: 'healthy' },
-  'at-risk': { tone: 'warn', text: 'at risk' },
-  full: { tone: 'bad', text: 'full' },
-  failed: { tone: 'bad', text: 'failed' },
-  unopened: { tone: 'warn', text: 'unopened' },
-  stopped: { tone: 'bad', text: 'stopped' },
-  unknown: { tone: 'quiet', text: 'unknown' },
-}
 
 export function StatusLabel({ tone, children }: { readonly tone: Tone; readonly children: ComponentChildren }): VNode {
   return (
     <span class={`state ${tone}`}>
       <i class="dot" />
       {children}
+    </span>
+  )
+}
+
+export function HealthLabel({ group }: { readonly group: GroupState | undefined }): VNode {
+  const { tone, text } = groupStatus(group)
+  return (
+    <span class={`state health ${tone}`}>
+      <i class="dot" />
+      {text}
     </span>
   )
 }

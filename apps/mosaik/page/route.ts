@@ -8,7 +8,18 @@ export interface Selection {
   readonly id: string
 }
 
+/** One use of a link. Using the same link again makes a new visit. */
+export interface Visit {
+  /** The fragment of the URL when the visit began. */
+  readonly hash: string
+  readonly selection: Selection | undefined
+  /** The id of the card that the link leads to, if it selects nothing. */
+  readonly card: string | undefined
+}
+
 const KINDS: ReadonlySet<string> = new Set<SelectionKind>(['node', 'group', 'stream', 'function', 'collection'])
+/** Maximum length of a value in a URL, in characters. The server limits the size of a request's head. */
+export const MAX_PARAM = 500
 
 export function hrefOf(kind: SelectionKind, id: string): string {
   return `#/${kind}/${encodeURIComponent(id)}`
@@ -16,17 +27,83 @@ export function hrefOf(kind: SelectionKind, id: string): string {
 
 export const HOME = '#/'
 
-function selectionIn(hash: string): Selection | undefined {
-  const [, kind = '', id = ''] = hash.split('/')
-  return KINDS.has(kind) && id !== '' ? { kind: kind as SelectionKind, id: decodeURIComponent(id) } : undefined
+/** Splits a fragment like `#/collection/ID?find=x` into its path and the state of its panel. */
+function partsOf(hash: string): { readonly path: string; readonly params: URLSearchParams } {
+  const [path = '', ...query] = hash.split('?')
+  return { path, params: new URLSearchParams(query.join('?')) }
 }
 
-export function useSelection(): Selection | undefined {
-  const [hash, setHash] = useState(location.hash)
+function visitOf(hash: string): Visit {
+  const [, kind = '', id = ''] = partsOf(hash).path.split('/')
+  // Ids have no character that `hrefOf` escapes, so an id with a malformed escape is simply not found.
+  const selection = KINDS.has(kind) && id !== '' ? { kind: kind as SelectionKind, id } : undefined
+  return { hash, selection, card: selection === undefined && kind !== '' ? kind : undefined }
+}
+
+export function useVisit(): Visit {
+  const [visit, setVisit] = useState(() => visitOf(location.hash))
   useEffect(() => {
-    const read = (): void => setHash(location.hash)
+    const read = (): void => setVisit(visitOf(location.hash))
+    // A link to what is already selected keeps the state of its panel.
+    const repeat = (event: MouseEvent): void => {
+      const href = (event.target as Element).closest('a')?.getAttribute('href')
+      if (href !== partsOf(location.hash).path || event.ctrlKey || event.metaKey || event.shiftKey) return
+      event.preventDefault()
+      setVisit((before) => ({ ...before }))
+    }
     addEventListener('hashchange', read)
-    return () => removeEventListener('hashchange', read)
+    addEventListener('click', repeat)
+    return () => {
+      removeEventListener('hashchange', read)
+      removeEventListener('click', repeat)
+    }
   }, [])
-  return selectionIn(hash)
+  return visit
+}
+
+/** Brings what a visit leads to into view, as soon as the page `isDrawn`. */
+export function useReveal(visit: Visit, isDrawn: boolean): void {
+  useEffect(() => {
+    if (visit.card !== undefined) document.getElementById(visit.card)?.scrollIntoView()
+    const aside = document.querySelector('aside')
+    if (visit.selection === undefined || aside === null) return
+    // A narrow page has the details at its top. A wide one has them in a side panel, which scrolls by itself.
+    const scroller = getComputedStyle(aside).display === 'contents' ? document.documentElement : aside
+    scroller.scrollTop = 0
+  }, [visit, isDrawn])
+}
+
+/** Holds a part of the details panel's state, and keeps it in the URL for a reload. The empty text is the default. */
+export function useParam(name: string): readonly [string, (value: string) => void] {
+  const [value, setValue] = useState(() => partsOf(location.hash).params.get(name) ?? '')
+  const set = (next: string): void => {
+    const { path, params } = partsOf(location.hash)
+    setParam(params, name, next)
+    history.replaceState(null, '', params.size === 0 ? path : `${path}?${params}`)
+    setValue(next)
+  }
+  return [value, set]
+}
+
+/** Holds the search of the whole page. It is in the URL's query, which links to details leave alone. */
+export function useSearch(): readonly [string, (value: string) => void] {
+  const read = (): string => new URLSearchParams(location.search).get('search') ?? ''
+  const [value, setValue] = useState(read)
+  useEffect(() => {
+    const follow = (): void => setValue(read())
+    addEventListener('popstate', follow)
+    return () => removeEventListener('popstate', follow)
+  }, [])
+  const set = (next: string): void => {
+    const url = new URL(location.href)
+    setParam(url.searchParams, 'search', next)
+    history.replaceState(null, '', url)
+    setValue(next)
+  }
+  return [value, set]
+}
+
+function setParam(params: URLSearchParams, name: string, value: string): void {
+  if (value === '' || value.length > MAX_PARAM) params.delete(name)
+  else params.set(name, value)
 }

@@ -2,7 +2,7 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { PageState } from '../src/ui/types.ts'
 import { formatDuration } from '../src/terminal/units.ts'
-import type { Tone } from './parts.tsx'
+import type { Tone } from './health.ts'
 
 const FIRST = 8
 

@@ -23,7 +23,9 @@ export function usageFacts({ bytes, writeRate, memory }: CollectionState): Reado
     'Node’s limit': memory && (
       <>
         <Limit memory={memory} />
-        <div>{usageText(memory)}</div>
+        <div>
+          {usageText(memory)}.{(bytes ?? 0) > memory.used && ' The limit is that of the heap, and data outside the heap does not count.'}
+        </div>
       </>
     ),
   }
@@ -41,5 +43,5 @@ function Limit({ memory }: { readonly memory: Memory }): VNode {
 }
 
 function usageText({ used, limit, node }: Memory): string {
-  return `All collections on ${node} take ${formatBytes(used)}${used >= limit ? ', so it refuses writes that add data' : ''}`
+  return `On ${node}, ${formatBytes(used)} of all collections count towards this limit${used >= limit ? ', so it refuses writes that add data' : ''}`
 }

@@ -1,15 +1,16 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { activityOf, displacedLines, queueFacts, referenceOf, shapeOf } from '../../src/monitor/collections.ts'
+import { activityOf, displacedLines, queueFacts, shapeOf } from '../../src/monitor/collections.ts'
 import type { CollectionState } from '../../src/monitor/index.ts'
 import type { PageState } from '../../src/ui/types.ts'
 import { formatCount, formatDate, plural } from '../../src/terminal/units.ts'
-import { DetailsLink, displayName, HEALTH, StatusLabel, versionedName } from '../parts.tsx'
+import { DetailsLink, displayName, HealthLabel, versionedName } from '../parts.tsx'
 import { usageFacts } from '../usage.tsx'
 import { FactList, Sheet } from './sheet.tsx'
 import { CursorTable, LockTable } from './coordination.tsx'
 import { Entries } from './entries.tsx'
 import { Jobs } from './jobs.tsx'
+import { targetOf } from './target.ts'
 
 /** Number of entries above which the page asks before it opens a collection, because opening copies all of it. */
 const LARGE = 100_000
@@ -21,11 +22,18 @@ interface CollectionProps {
   readonly page: PageState
 }
 
-export function CollectionDetails({ collection, page }: CollectionProps): VNode {
+interface DetailsProps extends CollectionProps {
+  /** Whether no node reports the collection any more. `collection` is then its last known state. */
+  readonly isUnreported: boolean
+}
+
+export function CollectionDetails({ collection, page, isUnreported }: DetailsProps): VNode {
   const { group, kind, size, replicas, strangers, displaced, details: { topic } = {} } = collection
-  const health = HEALTH[page.groups.find(({ id }) => id === group)?.health ?? 'unknown']
+  const state = page.groups.find(({ id }) => id === group)
+  const isDropped = isUnreported && state?.health === 'ok'
   return (
-    <Sheet kind={kind} title={versionedName(collection)} state={<StatusLabel tone={health.tone}>{health.text}</StatusLabel>}>
+    <Sheet kind={kind} title={versionedName(collection)} state={<HealthLabel group={isDropped ? undefined : state} />}>
+      {isUnreported && <p class="cause">No node reports this collection now. These are its last known figures.</p>}
       <FactList
         facts={{
           Database: collection.database && displayName(collection.database),
@@ -62,8 +70,8 @@ export function CollectionDetails({ collection, page }: CollectionProps): VNode 
 }
 
 function Contents({ collection, page }: CollectionProps): VNode {
-  const group = referenceOf(collection)
-  const { kind, definition, details: { locks, jobs, topic } = {} } = collection
+  const target = targetOf(collection)
+  const { definition, details: { locks, jobs, topic } = {} } = collection
   const size = page.collections.reduce((sum, each) => sum + (each.group === collection.group ? each.size : 0), 0)
   const [isWanted, setWanted] = useState(size <= LARGE)
   if (definition.hasSecret || definition.validators > 0)
@@ -81,6 +89,6 @@ function Contents({ collection, page }: CollectionProps): VNode {
         <button onClick={() => setWanted(true)}>Read {formatCount(size)}</button>
       </p>
     )
-  if (jobs === undefined) return <Entries group={group} kind={kind} canWrite={page.canWrite} now={page.now} />
-  return <Jobs group={group} page={page} first={FIRST_STATES.find((state) => jobs[state] > 0) ?? 'waiting'} />
+  if (jobs === undefined) return <Entries target={target} canWrite={page.canWrite} now={page.now} />
+  return <Jobs target={target} page={page} first={FIRST_STATES.find((state) => jobs[state] > 0) ?? 'waiting'} />
 }

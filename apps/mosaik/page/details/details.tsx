@@ -1,5 +1,7 @@
 import type { VNode } from 'preact'
+import { useRef } from 'preact/hooks'
 import { referenceOf } from '../../src/monitor/collections.ts'
+import type { CollectionState } from '../../src/monitor/index.ts'
 import type { PageState } from '../../src/ui/types.ts'
 import type { Selection } from '../route.ts'
 import { CollectionDetails } from './collection.tsx'
@@ -16,7 +18,7 @@ export interface DetailsProps {
 
 /** Shows the details of the selected node, group, stream, function or collection. */
 export function DetailsPanel({ page, selection: { kind, id } }: DetailsProps): VNode {
-  const { nodes, groups, streams, functions, collections } = page
+  const { nodes, groups, streams, functions } = page
   if (kind === 'node') {
     const node = nodes.find(({ peerId }) => peerId === id)
     return node === undefined ? <Gone kind={kind} /> : <NodeDetails key={id} node={node} page={page} />
@@ -33,8 +35,16 @@ export function DetailsPanel({ page, selection: { kind, id } }: DetailsProps): V
     const state = functions.find((each) => each.id === id)
     return state === undefined ? <Gone kind={kind} /> : <FunctionDetails key={id} state={state} page={page} />
   }
-  const collection = collections.find((each) => referenceOf(each) === id)
-  return collection === undefined ? <Gone kind={kind} /> : <CollectionDetails key={id} collection={collection} page={page} />
+  return <KeptCollection key={id} id={id} page={page} />
+}
+
+/** Keeps the panel of a collection, and any draft in it, while no node reports the collection. */
+function KeptCollection({ id, page }: Pick<DetailsProps, 'page'> & Pick<Selection, 'id'>): VNode {
+  const last = useRef<CollectionState | undefined>(undefined)
+  const reported = page.collections.find((each) => referenceOf(each) === id)
+  last.current = reported ?? last.current
+  if (last.current === undefined) return <Gone kind="collection" />
+  return <CollectionDetails collection={last.current} page={page} isUnreported={reported === undefined} />
 }
 
 function Gone({ kind }: Pick<Selection, 'kind'>): VNode {

@@ -1,18 +1,20 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { isCut, pretty } from '../json.ts'
-import { post } from '../live.ts'
+import { type Draft, draftOf, jsonOf } from '../draft.ts'
+import { inlineText } from '../json.ts'
+import { Problem, useWriter } from '../writes.tsx'
+import { Field } from './field.tsx'
+import type { OpenedEntry, Row } from './opened-entry.ts'
+import { Value } from './rows.tsx'
+import type { Target } from './target.ts'
 
 /** An entry, as the JSON text of each field. */
 export type EntryFields = Readonly<Record<string, string>>
 
 export interface EditorProps {
-  readonly group: string
-  readonly kind: string
+  readonly target: Target
   /** The entry to edit, or undefined to add a new one. */
-  readonly entry?: EntryFields
-  /** Whether the entry is read-only. */
-  readonly isFixed?: boolean
+  readonly opened?: OpenedEntry
   readonly onDone: () => void
 }
 
@@ -29,84 +31,111 @@ const TYPED: Readonly<Record<string, readonly [added: readonly string[], changed
   ],
 }
 
-/** A `ref` callback that focuses a field. `autofocus` would work only while nothing else has the focus. */
-function focus(field: HTMLElement | null): void {
-  field?.focus()
+const MAX_NAME = 60
+
+export function entryOf(fields: readonly string[], row: Row): EntryFields {
+  return Object.fromEntries(fields.map((field, i) => [field, row[i] ?? '']))
 }
 
-export async function remove(group: string, old: readonly EntryFields[]): Promise<void> {
-  await post('api/edit', { group, old })
-}
-
-export function Editor({ group, kind, entry, isFixed = false, onDone }: EditorProps): VNode {
-  const [problem, setProblem] = useState('')
-  // The entry is captured once, so that a concurrent write does not replace the user's input. Saving compares against
-  // this copy.
-  const [old] = useState(entry)
+function firstDrafts(kind: string, old: EntryFields | undefined): Readonly<Record<string, Draft>> {
   const [added = [], changed = []] = TYPED[kind] ?? []
-  const fields = old === undefined ? added : changed
-  const isLocked = isFixed || (old !== undefined && Object.values(old).some(isCut))
-  const attempt = async (write: Promise<unknown>): Promise<void> => {
-    try {
-      await write
-      onDone()
-    } catch (error) {
-      setProblem((error as Error).message)
-    }
+  if (old !== undefined) return Object.fromEntries(changed.map((field) => [field, draftOf(old[field] ?? '""')]))
+  return Object.fromEntries(added.map((field) => [field, { type: field === 'priority' ? 'number' : 'text', text: '' }]))
+}
+
+function nameOf({ key, index, value = '""' }: EntryFields): string {
+  if (index !== undefined) return `item ${index}`
+  const name = inlineText(key ?? value)
+  return name.length > MAX_NAME ? `${name.slice(0, MAX_NAME)}…` : name
+}
+
+/** Edits an entry. Each write is compared with the entry as it was opened. */
+export function Editor({ target: { group, kind, name, command }, opened, onDone }: EditorProps): VNode {
+  const old = opened && entryOf(opened.among.fields, opened.original)
+  const [drafts, setDrafts] = useState(() => firstDrafts(kind, old))
+  const [ttl, setTtl] = useState('')
+  const { isPending, isArmed, problem, send, refuse } = useWriter()
+  const fields = Object.entries(drafts)
+  const write = (title: string, put?: EntryFields): void => {
+    // The server could mistake an equal item at the same index for this one.
+    if (kind === 'vec' && opened?.current === null) refuse('somebody has changed the list meanwhile; nothing was written')
+    else send({ path: 'api/edit', body: { group, old: old === undefined ? [] : [old], put }, title }, onDone)
   }
   const save = (event: SubmitEvent): void => {
     event.preventDefault()
-    const put = Object.fromEntries(new FormData(event.currentTarget as HTMLFormElement))
-    void attempt(post('api/edit', { group, old: old === undefined ? [] : [old], put }))
+    try {
+      const put = Object.fromEntries(fields.map(([field, draft]) => [field, jsonOf(draft, field)]))
+      write(old === undefined ? `Adding an entry to ${name}` : `Saving ${nameOf(old)} in ${name}`, kind === 'map' ? { ...put, ttl } : put)
+    } catch (error) {
+      refuse((error as Error).message)
+    }
   }
-  if (isLocked) return <pre>{pretty(old?.['value'] ?? '')}</pre>
   return (
     <form class="editor" onSubmit={save}>
-      {fields.map((field, i) => {
-        const text = pretty(old?.[field] ?? '""')
-        return (
-          <label key={field}>
-            {field}
-            {field === 'value' ? (
-              <textarea
-                name={field}
-                rows={Math.min(14, text.split('\n').length + 1)}
-                spellcheck={false}
-                ref={i === 0 ? focus : null}
-                defaultValue={text}
-              />
-            ) : (
-              <input name={field} spellcheck={false} autocomplete="off" ref={i === 0 ? focus : null} defaultValue={text} />
-            )}
-          </label>
-        )
-      })}
-      {kind === 'map' && (
-        <label>
-          ttl
-          <input
-            name="ttl"
-            autocomplete="off"
-            placeholder={old === undefined ? 'never, or a time like 10m' : 'unchanged; or a time like 10m, or never'}
-          />
-        </label>
-      )}
-      {problem !== '' && (
-        <p class="bad" role="alert">
-          {problem}
-        </p>
-      )}
+      {opened !== undefined && !isPending && <ChangeNote kind={kind} opened={opened} />}
+      {fields.length === 0 && <Value json={old?.['value'] ?? '""'} command={command} />}
+      {fields.map(([field, draft], i) => (
+        <Field
+          key={field}
+          name={field}
+          draft={draft}
+          isFirst={i === 0}
+          isReadOnly={isPending}
+          onChange={(next) => setDrafts((before) => ({ ...before, [field]: next }))}
+        />
+      ))}
+      {kind === 'map' && <TtlField value={ttl} isNew={old === undefined} isReadOnly={isPending} onInput={setTtl} />}
       <div class="tools">
-        {fields.length > 0 && <button class="main">Save</button>}
-        <button type="button" onClick={onDone}>
+        {fields.length > 0 && (
+          <button class="main" disabled={isPending}>
+            Save
+          </button>
+        )}
+        <button type="button" disabled={isPending} onClick={onDone}>
           Cancel
         </button>
+        {isPending && <span role="status">Writing …</span>}
         {old !== undefined && kind !== 'once' && (
-          <button type="button" class="bad" onClick={() => void attempt(remove(group, [old]))}>
+          <button type="button" class="bad" disabled={!isArmed} onClick={() => write(`Removing ${nameOf(old)} from ${name}`)}>
             Remove
           </button>
         )}
       </div>
+      <Problem text={problem} />
     </form>
+  )
+}
+
+interface TtlProps {
+  readonly value: string
+  readonly isNew: boolean
+  readonly isReadOnly: boolean
+  readonly onInput: (value: string) => void
+}
+
+function TtlField({ value, isNew, isReadOnly, onInput }: TtlProps): VNode {
+  return (
+    <label>
+      ttl
+      <input
+        name="ttl"
+        autocomplete="off"
+        placeholder={isNew ? 'never, or a time like 10m' : 'unchanged; or a time like 10m, or never'}
+        readOnly={isReadOnly}
+        value={value}
+        onInput={(event) => onInput(event.currentTarget.value)}
+      />
+    </label>
+  )
+}
+
+function ChangeNote({ kind, opened: { original, current } }: { readonly kind: string; readonly opened: OpenedEntry }): VNode | null {
+  if (current === undefined || current?.every((json, i) => json === original[i]) === true) return null
+  const gone = kind === 'vec' ? 'This item was changed, moved or removed' : 'This entry was removed'
+  return (
+    <p class="cause" role="status">
+      {current === null ? gone : 'This entry was changed'} after you opened it, so the page does not write it. Your draft stays until you
+      close it.
+    </p>
   )
 }

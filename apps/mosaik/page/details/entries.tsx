@@ -1,157 +1,155 @@
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { plural } from '../../src/terminal/units.ts'
+import { hasKeys, isCut } from '../../src/ui/display.ts'
 import type { Rows } from '../../src/ui/types.ts'
-import { formatCount, formatDuration } from '../../src/terminal/units.ts'
 import { inlineText } from '../json.ts'
-import { useDebounced, useLive } from '../live.ts'
-import { Editor, remove } from './editor.tsx'
-import type { EntryFields } from './editor.tsx'
+import { type Live, useDebounced, useLive } from '../live.ts'
+import { MAX_PARAM, useParam } from '../route.ts'
+import { Problem, useWriter } from '../writes.tsx'
+import { Confirmation } from './confirmation.tsx'
+import { Editor, type EntryFields, entryOf } from './editor.tsx'
+import { EntryTable, type Seen } from './entry-table.tsx'
+import { followEntry, type OpenedEntry, type Row, rowKeyOf } from './opened-entry.ts'
+import { Contact, CutNote, FIRST_ROWS, MoreRows, SearchField, Value } from './rows.tsx'
+import type { Target } from './target.ts'
 
 interface EntriesProps {
-  readonly group: string
-  readonly kind: string
+  readonly target: Target
   readonly canWrite: boolean
   readonly now: number
 }
 
-/** The rows, with the keys of those that changed since the previous update. */
-interface Seen extends Rows {
-  readonly changed: ReadonlySet<string>
+function seenAfter(kind: string, before: Seen | undefined, rows: Rows): Seen {
+  const keyOf = (row: Row): string => rowKeyOf(kind, rows.fields, row)
+  const known = new Map(before?.rows.map((row) => [keyOf(row), row.join('\n')]))
+  const isNew = (row: Row): boolean => known.get(keyOf(row)) !== row.join('\n')
+  return { ...rows, changed: new Set(before === undefined ? [] : rows.rows.filter(isNew).map(keyOf)) }
 }
 
-const PAGE = 100
-
-/** Returns the field that identifies a row: its key or index, or else its first field. */
-function rowKeyOf(fields: readonly string[], row: readonly string[]): string {
-  const i = fields.findIndex((field) => field === 'key' || field === 'index')
-  return row[Math.max(0, i)] ?? ''
+interface LiveEntries {
+  readonly live: Live<Seen>
+  readonly opened: OpenedEntry | undefined
+  /** A number that changes whenever the user opens an entry. */
+  readonly opening: number
+  /** Opens the entry with this key, or none for the empty text. */
+  readonly open: (key: string) => void
 }
 
-function seen(before: Seen | undefined, rows: Rows): Seen {
-  const known = new Map(before?.rows.map((row) => [rowKeyOf(rows.fields, row), row.join('\n')]))
-  const isNew = (row: readonly string[]): boolean => known.get(rowKeyOf(rows.fields, row)) !== row.join('\n')
-  return { ...rows, changed: new Set(before === undefined ? [] : rows.rows.filter(isNew).map((row) => rowKeyOf(rows.fields, row))) }
-}
-
-/** A key wraps, because keys often differ only at their ends. Other text is cut at the end of its line. */
-function Cell({ text, isKey }: { readonly text: string; readonly isKey: boolean }): VNode {
-  return (
-    <span class={isKey ? 'key' : ''} title={text}>
-      {text}
-    </span>
-  )
+/** Subscribes to the rows, and follows the opened entry through them. */
+function useEntries({ group, kind }: Target, find: string, limit: number): LiveEntries {
+  const [key, setKey] = useParam('open')
+  const own = useRef<{ opened: OpenedEntry | undefined; opening: number }>({ opened: undefined, opening: 0 }).current
+  const isLookedUp = hasKeys(kind) && key !== '' && key.length <= MAX_PARAM
+  const query = new URLSearchParams({ group, find, limit: String(limit), ...(isLookedUp && { open: key }) })
+  const live = useLive<Seen, Rows>(`api/rows?${query}`, 'rows', { merge: (before, rows) => seenAfter(kind, before, rows) })
+  const { value, contact } = live
+  if (key !== '' && value !== undefined) {
+    const isWhole = find === '' && value.found === value.rows.length
+    const reported = isWhole ? null : value.opened
+    own.opened = followEntry(kind, key, own.opened, value, contact === 'live' ? reported : own.opened?.current)
+  }
+  const followed = own.opened?.key ?? ''
+  const isSettled = own.opened !== undefined || contact === 'live'
+  useEffect(() => {
+    // A list item has moved, or the URL names an entry that does not exist.
+    if (isSettled && followed !== key) setKey(followed)
+  }, [isSettled, followed])
+  const open = (next: string): void => {
+    own.opened = value && next !== '' ? followEntry(kind, next, undefined, value, undefined) : undefined
+    own.opening++
+    setKey(next)
+  }
+  return { live, opened: own.opened, opening: own.opening, open }
 }
 
 /** Shows a collection's entries live. The user can search and expand them, and edit them if writing is allowed. */
-export function Entries({ group, kind, canWrite, now }: EntriesProps): VNode {
-  const [find, setFind] = useState('')
-  const [limit, setLimit] = useState(PAGE)
-  const [opened, open] = useState<string>()
+export function Entries({ target, canWrite, now }: EntriesProps): VNode {
+  const { group, kind, name } = target
+  const [find, setFind] = useParam('find')
+  const [limit, setLimit] = useState(FIRST_ROWS)
+  const { live, opened, opening, open } = useEntries(target, useDebounced(find), limit)
+  const [isAdding, setAdding] = useState(false)
   // The ticked entries, as they were when ticked. The server removes only those that are unchanged.
   const [chosen, choose] = useState<ReadonlyMap<string, EntryFields>>(new Map())
-  const [problem, setProblem] = useState('')
-  const query = new URLSearchParams({ group, find: useDebounced(find), limit: String(limit) })
-  const { value, contact, message } = useLive<Seen, Rows>(`api/rows?${query}`, 'rows', seen)
-  const { fields = [], rows = [], expiresAt = [], found = 0, changed = new Set(), isOnline = true } = value ?? {}
-  const hasTtl = expiresAt.some((at) => at !== null)
-  const entryOf = (row: readonly string[]): EntryFields => Object.fromEntries(fields.map((field, i) => [field, row[i] ?? '']))
-  const toggle = (key: string, row: readonly string[]): void =>
-    choose((before) => new Map(before.has(key) ? [...before].filter(([each]) => each !== key) : [...before, [key, entryOf(row)]]))
-  const removeChosen = async (): Promise<void> => {
-    choose(new Map())
-    try {
-      await remove(group, [...chosen.values()])
-      setProblem('')
-    } catch (error) {
-      setProblem((error as Error).message)
-    }
+  const [isAsking, setAsking] = useState(false)
+  const { isPending, problem, send } = useWriter()
+  const { value: seen, contact } = live
+  const toggle = (key: string, row: Row): void => {
+    const others = [...chosen].filter(([each]) => each !== key)
+    choose(new Map(chosen.has(key) ? others : [...others, [key, entryOf(seen?.fields ?? [], row)]]))
+    setAsking(false)
   }
+  const count = plural(chosen.size, 'entry', 'entries')
+  const removeChosen = (): void => {
+    send({ path: 'api/edit', body: { group, old: [...chosen.values()] }, title: `Removing ${count} from ${name}` })
+    choose(new Map())
+    setAsking(false)
+  }
+  const isFilled = (kind === 'cell' || kind === 'once') && seen?.found !== 0
   return (
     <div class="entries">
       <div class="tools">
-        <input
-          type="search"
+        <SearchField
           placeholder="Find any of these words"
-          aria-label="Find entries that have one of these words"
+          label="Find entries that have one of these words"
           value={find}
-          onInput={(event) => setFind(event.currentTarget.value)}
+          onInput={setFind}
         />
-        {chosen.size > 0 && <button onClick={() => void removeChosen()}>Remove {chosen.size}</button>}
-        {canWrite && <button onClick={() => open(opened === '' ? undefined : '')}>Add</button>}
+        {chosen.size > 0 && (
+          <button disabled={isAsking || isPending} onClick={() => setAsking(true)}>
+            Remove {chosen.size}
+          </button>
+        )}
+        {canWrite && !isFilled && (
+          <button disabled={isAdding} onClick={() => setAdding(true)}>
+            Add
+          </button>
+        )}
       </div>
-      {opened === '' && <Editor group={group} kind={kind} onDone={() => open(undefined)} />}
-      {(problem || contact === 'refused') && (
-        <p class="empty bad" role="alert">
-          {problem || message}
-        </p>
+      {isAsking && (
+        <Confirmation
+          question={`Remove ${count} from ${name} for good?`}
+          names={Array.from(chosen.keys(), inlineText)}
+          onKeep={() => setAsking(false)}
+          onRemove={removeChosen}
+        />
       )}
-      {value === undefined && contact !== 'refused' && <p class="empty">Opening it …</p>}
-      {!isOnline && <p class="empty">Its group cannot be reached. These are the last known entries.</p>}
-      {value !== undefined && rows.length === 0 && <p class="empty">{find === '' ? 'It is empty.' : 'No entry has any of these words.'}</p>}
-      {rows.length > 0 && (
-        <table>
-          <thead>
-            <tr>
-              {canWrite && <th class="choice" />}
-              {fields.map((field) => (
-                <th key={field} scope="col">
-                  {field}
-                </th>
-              ))}
-              {hasTtl && (
-                <th scope="col" class="number">
-                  ttl
-                </th>
-              )}
-            </tr>
-          </thead>
-          <tbody>
-            {rows.map((row, place) => {
-              const at = expiresAt[place] ?? null
-              const key = rowKeyOf(fields, row)
-              const isOpen = opened === key
-              return [
-                <tr key={key} class={isOpen ? 'open' : ''}>
-                  {canWrite && (
-                    <td class="choice">
-                      <input
-                        type="checkbox"
-                        aria-label={`Choose ${inlineText(key)}`}
-                        checked={chosen.has(key)}
-                        onChange={() => toggle(key, row)}
-                      />
-                    </td>
-                  )}
-                  {row.map((json, i) => (
-                    <td key={`${fields[i]} ${json}`} class={changed.has(key) ? 'fresh' : ''}>
-                      {i > 0 ? (
-                        <Cell text={inlineText(json)} isKey={fields[i] === 'key'} />
-                      ) : (
-                        <button class="row" aria-expanded={isOpen} onClick={() => open(isOpen ? undefined : key)}>
-                          <Cell text={inlineText(json)} isKey />
-                        </button>
-                      )}
-                    </td>
-                  ))}
-                  {hasTtl && <td class="number ttl">{at === null ? '–' : formatDuration(at - now)}</td>}
-                </tr>,
-                isOpen && (
-                  <tr key={`${key} open`} class="opened">
-                    <td colSpan={fields.length + Number(canWrite) + Number(hasTtl)}>
-                      <Editor group={group} kind={kind} entry={entryOf(row)} isFixed={!canWrite} onDone={() => open(undefined)} />
-                    </td>
-                  </tr>
-                ),
-              ]
-            })}
-          </tbody>
-        </table>
+      {isAdding && <Editor target={target} onDone={() => setAdding(false)} />}
+      <Problem text={problem} />
+      <Contact live={live} things="entries" />
+      {contact === 'live' && seen?.found === 0 && <p class="empty">{find === '' ? 'It is empty.' : 'No entry has any of these words.'}</p>}
+      {seen !== undefined && (
+        <EntryTable
+          kind={kind}
+          seen={seen}
+          now={now}
+          opened={opened}
+          details={opened && <Details key={opening} target={target} opened={opened} canWrite={canWrite} onDone={() => open('')} />}
+          onOpen={open}
+          chosen={canWrite && hasKeys(kind) ? chosen : undefined}
+          onChoose={toggle}
+        />
       )}
-      {found > rows.length && (
-        <button class="more" onClick={() => setLimit(limit + 4 * PAGE)}>
-          Show more of {formatCount(found)}
-        </button>
-      )}
+      <MoreRows limit={limit} total={seen?.found ?? 0} onLimit={setLimit} />
     </div>
+  )
+}
+
+interface DetailsProps extends Pick<EntriesProps, 'target' | 'canWrite'> {
+  readonly opened: OpenedEntry
+  readonly onDone: () => void
+}
+
+function Details({ target, opened, canWrite, onDone }: DetailsProps): VNode {
+  if (canWrite && !opened.original.some(isCut)) return <Editor target={target} opened={opened} onDone={onDone} />
+  const row = opened.current ?? opened.original
+  const value = row.at(-1) ?? '""'
+  return (
+    <>
+      {opened.current === null && <p class="cause">This entry is gone. This was its value when you opened it.</p>}
+      {!isCut(value) && row.some(isCut) && <CutNote command={target.command} />}
+      <Value json={value} command={target.command} />
+    </>
   )
 }

@@ -3,7 +3,8 @@ import { describeEntries, describeRules, groupAdvice } from '../../src/monitor/a
 import type { GroupState, MemberState } from '../../src/monitor/index.ts'
 import type { PageState } from '../../src/ui/types.ts'
 import { formatCount, formatDuration } from '../../src/terminal/units.ts'
-import { DetailsLink, displayName, HEALTH, StatusLabel } from '../parts.tsx'
+import { groupStatus } from '../health.ts'
+import { DetailsLink, displayName, HealthLabel, StatusLabel } from '../parts.tsx'
 import { TimelineList } from '../timeline.tsx'
 import { usageFacts } from '../usage.tsx'
 import { ClientTable } from './clients.tsx'
@@ -12,18 +13,14 @@ import { FactList, Sheet } from './sheet.tsx'
 const MOST = 100
 
 export function GroupDetails({ group, page }: { readonly group: GroupState; readonly page: PageState }): VNode {
-  const { id, kind, health, term, voters, mayLose, members, missing } = group
-  const { tone, text } = HEALTH[health]
+  const { id, kind, term, voters, members, missing } = group
+  const { tone } = groupStatus(group)
   const advice = groupAdvice(group, page.now)
   const rules = describeRules(group)
   const collection = page.collections.find((each) => each.group === id && each.database === undefined)
   const database = page.databases.find((each) => each.group === id)
   return (
-    <Sheet
-      kind={kind === 'group' ? 'group' : `group of a ${kind}`}
-      title={displayName(group)}
-      state={<StatusLabel tone={tone}>{text}</StatusLabel>}
-    >
+    <Sheet kind={kind === 'group' ? 'group' : `group of a ${kind}`} title={displayName(group)} state={<HealthLabel group={group} />}>
       {advice.length > 0 && (
         <ul class={`cause ${tone === 'bad' ? 'critical' : ''}`}>
           {advice.map((line) => (
@@ -33,8 +30,8 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
       )}
       <FactList
         facts={{
-          'May lose': mayLose < 0 ? `nobody: ${-mayLose} must come back` : mayLose === 0 ? 'nobody' : `${mayLose} more`,
-          Voters: `${voters.up} of ${voters.total} up, ${voters.needed} needed`,
+          'May lose': marginOf(group),
+          Voters: voters.total === 0 ? undefined : `${voters.up} of ${voters.total} up, ${voters.needed} needed`,
           Term: formatCount(term),
           Entries: describeEntries(group).replace(' entries', ''),
           Rules: rules,
@@ -82,6 +79,13 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
       <TimelineList events={page.timeline.filter(({ groups }) => groups.some((each) => each.id === id))} now={page.now} />
     </Sheet>
   )
+}
+
+function marginOf({ health, voters, mayLose }: GroupState): string | undefined {
+  if (voters.total === 0) return undefined
+  if (mayLose < 0) return `nobody: ${-mayLose} must come back`
+  if (health === 'stopped') return 'nobody: it has stopped'
+  return mayLose === 0 ? 'nobody' : `${mayLose} more`
 }
 
 function roleOf({ standing, isLeader, isReachable, missingSince }: MemberState, now: number): VNode {

@@ -1,38 +1,68 @@
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { JOB_STATE_ORDER } from '../../src/monitor/collections.ts'
-import { formatCount, formatDate, plural } from '../../src/terminal/units.ts'
-import type { JobEdit, JobRow, JobRows, PageState, QueueEdit } from '../../src/ui/types.ts'
-import { inlineText, pretty } from '../json.ts'
-import { post, useDebounced, useLive } from '../live.ts'
-import { NodeLink } from './coordination.tsx'
-import { FactList } from './sheet.tsx'
-
-const PAGE = 100
-/** The server sends no more jobs than this. */
-const MAX_JOBS = 1_000
+import { formatCount } from '../../src/terminal/units.ts'
+import type { JobRow, JobRows, PageState } from '../../src/ui/types.ts'
+import { inlineText } from '../json.ts'
+import { type Live, useDebounced, useLive } from '../live.ts'
+import { MAX_PARAM, useParam } from '../route.ts'
+import { Job } from './job.tsx'
+import { QueueActions } from './queue-actions.tsx'
+import { Contact, DetailsRow, FIRST_ROWS, MoreRows, MovingRows, SearchField } from './rows.tsx'
+import type { Target } from './target.ts'
 
 interface JobsProps {
-  readonly group: string
+  readonly target: Target
   readonly page: PageState
-  /** The state whose jobs are listed first. */
+  /** The state whose jobs are listed first, unless the URL names another. */
   readonly first: JobRow['state']
 }
 
+interface OpenedJob {
+  /** The job as it was last seen. */
+  readonly job: JobRow
+  readonly isGone: boolean
+  /** The job's latest place among the rows. */
+  readonly place: number
+}
+
+/** Follows the job with this id, also after it has left the listed state or the queue. */
+function useOpenedJob(id: string, { value, contact }: Live<JobRows>): OpenedJob | undefined {
+  const last = useRef<OpenedJob | undefined>(undefined)
+  const before = last.current?.job.id === id ? last.current : undefined
+  const place = value?.jobs.findIndex((each) => each.id === id) ?? -1
+  const reported = contact === 'live' ? value?.opened : undefined
+  const current = value?.jobs[place] ?? reported
+  const job = current ?? before?.job
+  const isGone = current === undefined ? before?.isGone === true : current === null
+  last.current = job && { job, isGone, place: place === -1 ? (before?.place ?? 0) : place }
+  return last.current
+}
+
 /** Shows a queue's jobs live, one state at a time. The user can retry and remove them if writing is allowed. */
-export function Jobs({ group, page, first }: JobsProps): VNode {
-  const [state, setState] = useState(first)
-  const [find, setFind] = useState('')
-  const [limit, setLimit] = useState(PAGE)
-  const [opened, open] = useState<string>()
-  const query = new URLSearchParams({ group, state, id: useDebounced(find), limit: String(limit) })
-  const { value, contact, message } = useLive<JobRows>(`api/jobs?${query}`, 'jobs')
-  const { counts, jobs = [], isOnline = true } = value ?? {}
-  const total = find === '' ? (counts?.[state] ?? 0) : 0
+export function Jobs({ target, page, first }: JobsProps): VNode {
+  const [initial] = useState(first)
+  const [tab, setTab] = useParam('state')
+  const state = JOB_STATE_ORDER.find((each) => each === tab) ?? initial
+  const [find, setFind] = useParam('find')
+  const [limit, setLimit] = useState(FIRST_ROWS)
+  const [id, open] = useParam('open')
+  const sought = useDebounced(find)
+  const isLookedUp = id !== '' && id.length <= MAX_PARAM
+  const query = new URLSearchParams({ group: target.group, state, id: sought, limit: String(limit), ...(isLookedUp && { open: id }) })
+  const live = useLive<JobRows>(`api/jobs?${query}`, 'jobs')
+  const opened = useOpenedJob(id, live)
+  const { counts, jobs = [], isPaused } = live.value ?? {}
+  const total = find === '' && sought === '' ? (counts?.[state] ?? 0) : 0
   const choose = (chosen: JobRow['state']): void => {
-    setState(chosen)
+    setTab(chosen)
     setFind('')
-    setLimit(PAGE)
+    open('')
+    setLimit(FIRST_ROWS)
+  }
+  const onOpen = (next: string): void => {
+    setTab(state)
+    open(next)
   }
   return (
     <div class="entries jobs">
@@ -44,167 +74,68 @@ export function Jobs({ group, page, first }: JobsProps): VNode {
         ))}
       </div>
       <div class="tools">
-        <input
-          type="search"
-          placeholder="Find a job by its id"
-          aria-label="Find a job by its id"
-          value={find}
-          onInput={(event) => setFind(event.currentTarget.value)}
-        />
+        <SearchField placeholder="Find a job by its id" label="Find a job by its id" value={find} onInput={setFind} />
       </div>
-      {page.canWrite && value !== undefined && (
+      {page.canWrite && isPaused !== undefined && (
         <QueueActions
           key={state}
-          group={group}
+          target={target}
           state={state}
-          count={jobs.some(({ id }) => id === opened) ? 0 : total}
-          isPaused={value.isPaused}
+          jobs={jobs}
+          count={opened === undefined && live.contact === 'live' ? total : 0}
+          isPaused={isPaused}
         />
       )}
-      {contact === 'refused' && (
-        <p class="empty bad" role="alert">
-          {message}
-        </p>
-      )}
-      {value === undefined && contact !== 'refused' && <p class="empty">Opening it …</p>}
-      {!isOnline && <p class="empty">Its group cannot be reached. These are the last known jobs.</p>}
-      {contact === 'live' && jobs.length === 0 && (
+      <Contact live={live} things="jobs" />
+      {live.contact === 'live' && jobs.length === 0 && (
         <p class="empty">{find === '' ? `No job is in the state ${state}.` : 'No job has this id.'}</p>
       )}
-      {jobs.length > 0 && (
-        <table>
-          <thead>
-            <tr>
-              <th scope="col">id</th>
-              <th scope="col">{state === 'failed' ? 'error' : 'data'}</th>
-            </tr>
-          </thead>
-          <tbody>
-            {jobs.map((job) => [
-              <tr key={`row ${job.id}`} class={opened === job.id ? 'open' : ''}>
-                <td>
-                  <button class="row" aria-expanded={opened === job.id} onClick={() => open(opened === job.id ? undefined : job.id)}>
-                    <span class="key">{job.id}</span>
-                  </button>
-                </td>
-                <td>{state === 'failed' ? job.error : inlineText(job.data)}</td>
-              </tr>,
-              opened === job.id && (
-                <tr key={`open ${job.id}`} class="opened">
-                  <td colSpan={2}>
-                    <Job group={group} page={page} job={job} />
-                  </td>
-                </tr>
-              ),
-            ])}
-          </tbody>
-        </table>
-      )}
-      {total > jobs.length && jobs.length === limit && (
-        <button class="more" disabled={limit === MAX_JOBS} onClick={() => setLimit(Math.min(MAX_JOBS, limit + 3 * PAGE))}>
-          {limit === MAX_JOBS ? `These are the oldest ${formatCount(limit)}` : 'Show more'} of {formatCount(total)}
-        </button>
-      )}
+      <JobTable target={target} page={page} jobs={jobs} opened={opened} onOpen={onOpen} />
+      <MoreRows limit={limit} total={total} onLimit={setLimit} />
     </div>
   )
 }
 
-interface QueueActionsProps extends Omit<QueueEdit, 'action'> {
-  /** Number of jobs in the displayed state. It is 0 while one job is open, so that its buttons cannot be mistaken. */
-  readonly count: number
-  readonly isPaused: boolean
+interface JobTableProps extends Omit<JobsProps, 'first'> {
+  readonly jobs: readonly JobRow[]
+  readonly opened: OpenedJob | undefined
+  /** Opens the job with this id, or none for the empty text. */
+  readonly onOpen: (id: string) => void
 }
 
-/** The actions on a whole queue. Removing cannot be undone, so it takes a second click. */
-function QueueActions({ group, state, count, isPaused }: QueueActionsProps): VNode {
-  const [problem, setProblem] = useState('')
-  const [step, setStep] = useState<'idle' | 'asking' | 'sending'>('idle')
-  const change = (action: QueueEdit['action']): void => {
-    setProblem('')
-    setStep('sending')
-    void post('api/queue', { group, action, state } satisfies QueueEdit)
-      .catch((cause: Error) => setProblem(cause.message))
-      .then(() => setStep('idle'))
-  }
-  if (step === 'asking' && count > 0)
-    return (
-      <div class="tools" key="asking">
-        <span>Remove {plural(count, `${state} job`)} for good?</span>
-        <button onClick={() => setStep('idle')}>Keep</button>
-        <button class="bad" onClick={() => change('removeAll')}>
-          Yes, remove
-        </button>
-      </div>
+function JobTable({ target, page, jobs, opened, onOpen }: JobTableProps): VNode | null {
+  const shown = opened === undefined || jobs.includes(opened.job) ? jobs : jobs.toSpliced(opened.place, 0, opened.job)
+  if (shown.length === 0) return null
+  const showsErrors = (jobs[0] ?? shown[0])?.state === 'failed'
+  const rowsOf = (job: JobRow): readonly VNode[] => {
+    const isOpen = job === opened?.job
+    const row = (
+      <tr key={`row ${job.id}`} class={`${isOpen ? 'open' : ''} ${isOpen && opened.isGone ? 'gone' : ''}`}>
+        <td>
+          <button class="row" aria-expanded={isOpen} onClick={() => onOpen(isOpen ? '' : job.id)}>
+            <span class="key">{job.id}</span>
+          </button>
+        </td>
+        <td>{showsErrors ? (job.error ?? job.state) : inlineText(job.data)}</td>
+      </tr>
     )
-  const isBusy = step === 'sending'
-  return (
-    <>
-      <div class="tools">
-        <button disabled={isBusy} onClick={() => change(isPaused ? 'resume' : 'pause')}>
-          {isPaused ? 'Resume' : 'Pause'}
-        </button>
-        {count > 0 && state === 'failed' && (
-          <button disabled={isBusy} onClick={() => change('retryAll')}>
-            Retry all
-          </button>
-        )}
-        {count > 0 && state !== 'active' && (
-          <button class="bad" disabled={isBusy} onClick={() => setStep('asking')}>
-            Remove all
-          </button>
-        )}
-      </div>
-      {problem !== '' && (
-        <p class="empty bad" role="alert">
-          {problem}
-        </p>
-      )}
-    </>
-  )
-}
-
-function Job({ group, page, job }: Omit<JobsProps, 'first'> & { readonly job: JobRow }): VNode {
-  const { id, state, attempt, worker, progress, error, data, result } = job
-  const [problem, setProblem] = useState('')
-  const change = (action: JobEdit['action']): void => {
-    setProblem('')
-    post('api/job', { group, action, id, state } satisfies JobEdit).catch((cause: Error) => setProblem(cause.message))
+    if (!isOpen) return [row]
+    return [
+      row,
+      <DetailsRow key={`details ${job.id}`} columns={2}>
+        <Job target={target} page={page} job={job} isGone={opened.isGone} onDone={() => onOpen('')} />
+      </DetailsRow>,
+    ]
   }
   return (
-    <div class="editor">
-      <FactList
-        facts={{
-          Id: id,
-          State: state,
-          Attempt: attempt === 0 ? undefined : attempt,
-          Worker: worker && <NodeLink page={page} peer={worker} />,
-          Progress: progress,
-          Added: formatDate(job.addedAt),
-          Started: formatDate(job.startedAt),
-          Finished: formatDate(job.finishedAt),
-          Error: error,
-          Result: result && inlineText(result),
-        }}
-      />
-      <pre>{pretty(data)}</pre>
-      {job.stack !== undefined && <pre class="stack">{job.stack}</pre>}
-      {problem !== '' && (
-        <p class="bad" role="alert">
-          {problem}
-        </p>
-      )}
-      {page.canWrite && (
-        <div class="tools">
-          {state === 'failed' && (
-            <button class="main" onClick={() => change('retry')}>
-              Retry
-            </button>
-          )}
-          <button class="bad" onClick={() => change('remove')}>
-            {state === 'active' ? 'Cancel and remove' : 'Remove'}
-          </button>
-        </div>
-      )}
-    </div>
+    <table>
+      <thead>
+        <tr>
+          <th scope="col">id</th>
+          <th scope="col">{showsErrors ? 'error' : 'data'}</th>
+        </tr>
+      </thead>
+      <MovingRows>{shown.flatMap(rowsOf)}</MovingRows>
+    </table>
   )
 }

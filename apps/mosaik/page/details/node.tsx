@@ -4,7 +4,7 @@ import type { PageFunction, PageNode, PageState } from '../../src/ui/types.ts'
 import { formatBytes, formatCount, formatDuration, formatLatency } from '../../src/terminal/units.ts'
 import { NodeStatusLabel } from '../lists.tsx'
 import { useFetch } from '../live.ts'
-import { DetailsLink, displayName, HEALTH, StatusLabel } from '../parts.tsx'
+import { DetailsLink, displayName, HealthLabel } from '../parts.tsx'
 import { TimelineList } from '../timeline.tsx'
 import { ClientTable } from './clients.tsx'
 import { Cause, FactList, Sheet } from './sheet.tsx'
@@ -41,7 +41,7 @@ export function NodeDetails({ node, page }: { readonly node: PageNode; readonly 
                   {displayName(group)}
                 </DetailsLink>
                 <span>{member.isLeader ? 'leads' : member.standing}</span>
-                <StatusLabel tone={HEALTH[group.health].tone}>{HEALTH[group.health].text}</StatusLabel>
+                <HealthLabel group={group} />
               </li>
             ))}
           </ul>

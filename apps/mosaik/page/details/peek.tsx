@@ -1,22 +1,29 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { inlineText, pretty } from '../json.ts'
+import { isCut, MAX_TEXT } from '../../src/ui/display.ts'
+import { inlineText } from '../json.ts'
 import { useLive } from '../live.ts'
+import { Value } from './rows.tsx'
 
 function append(before: readonly string[] | undefined, item: unknown): readonly string[] {
-  return [...(before ?? []), JSON.stringify(item)]
+  // The server sends truncated JSON as a string.
+  const isTruncated = typeof item === 'string' && item.length > MAX_TEXT && isCut(item)
+  return [...(before ?? []), isTruncated ? item : JSON.stringify(item)]
 }
 
 /**
  * Shows the next ten items of a stream on request. The server becomes an additional consumer until they have arrived.
  */
-export function Peek({ id }: { readonly id: string }): VNode {
+export function Peek({ id, name }: { readonly id: string; readonly name: string }): VNode {
   const [round, setRound] = useState(0)
   const {
     value: items = [],
     isOver,
     message,
-  } = useLive<readonly string[], unknown>(round === 0 ? undefined : `api/items?stream=${id}&round=${round}`, 'item', append)
+  } = useLive<readonly string[], unknown>(round === 0 ? undefined : `api/items?stream=${id}&round=${round}`, 'item', {
+    merge: append,
+    isFinite: true,
+  })
   return (
     <div class="peek">
       <div class="tools">
@@ -31,7 +38,7 @@ export function Peek({ id }: { readonly id: string }): VNode {
           <li key={i}>
             <details>
               <summary>{inlineText(json)}</summary>
-              <pre>{pretty(json)}</pre>
+              <Value json={json} command={`mosaik sub ${name}`} />
             </details>
           </li>
         ))}

@@ -2,6 +2,7 @@ import type { VNode } from 'preact'
 import type { StreamEdge } from '../../src/monitor/index.ts'
 import type { PageState, PageStream } from '../../src/ui/types.ts'
 import { formatBytes, formatCount } from '../../src/terminal/units.ts'
+import { runningAmong, streamStatus } from '../health.ts'
 import { DetailsLink, displayName, StatusLabel } from '../parts.tsx'
 import { Rates } from '../rates.tsx'
 import { Cause, FactList, Sheet } from './sheet.tsx'
@@ -12,14 +13,11 @@ const MOST = 50
 export function StreamDetails({ stream, page }: { readonly stream: PageStream; readonly page: PageState }): VNode {
   const { id, name, edges, rate, total, producers, consumers } = stream
   const names = new Map([...producers, ...consumers].map(({ peerId, name }) => [peerId, name]))
-  const isLosing = page.notices.some(({ about }) => about.kind === 'stream' && about.id === id)
+  const { tone, text } = streamStatus(stream, page.nodes)
+  const hasProducers = runningAmong(producers, page.nodes).length > 0
   const sorted = edges.toSorted((a, b) => lostBy(b) - lostBy(a) || (b.rate?.items ?? 0) - (a.rate?.items ?? 0))
   return (
-    <Sheet
-      kind="stream"
-      title={displayName(stream)}
-      state={<StatusLabel tone={isLosing ? 'bad' : 'good'}>{isLosing ? 'loses items' : 'flows'}</StatusLabel>}
-    >
+    <Sheet kind="stream" title={displayName(stream)} state={<StatusLabel tone={tone}>{text}</StatusLabel>}>
       <Cause page={page} kind="stream" id={id} />
       <FactList
         facts={{
@@ -64,8 +62,8 @@ export function StreamDetails({ stream, page }: { readonly stream: PageStream; r
           ))}
         </tbody>
       </table>
-      {edges.length === 0 && <p class="empty">{producers.length === 0 ? 'No producers.' : 'No consumers.'}</p>}
-      {name !== undefined && producers.length > 0 && <Peek id={id} />}
+      {edges.length === 0 && <p class="empty">{hasProducers ? 'No consumers.' : 'No producers.'}</p>}
+      {name !== undefined && hasProducers && <Peek id={id} name={name} />}
       {edges.length > MOST && <p class="empty">{edges.length - MOST} more, with less traffic.</p>}
     </Sheet>
   )

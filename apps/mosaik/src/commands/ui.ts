@@ -74,7 +74,8 @@ export const ui: ProgramCommand<UiFlags> = {
 /** Polls all nodes until the signal aborts. Polls less often while no browser is connected. */
 async function refreshForever(monitor: Monitor, trends: Trends, viewers: Watch<number>, signal: AbortSignal, clock: Clock): Promise<void> {
   for (;;) {
-    trends.add(await monitor.refresh({ signal }))
+    const begunAt = clock.now()
+    trends.add(await monitor.refresh({ signal }), begunAt)
     await sleep(clock, WATCHED_MS, { signal })
     if (viewers.value > 0) continue
     await raceWaits(signal, (within) => [

@@ -1,8 +1,9 @@
 import type { EntryKind } from '@mosaik/collections/internal'
 import { type CellWriter, type Committed, type MapWriter, MosaikError, type OnceWriter, type SetWriter, type VecWriter } from '@mosaik/node'
-import type { Queue } from '../data/collections/kinds.ts'
-import { parseJson, parseLifetime, toJson, valueOf } from '../data/values.ts'
+import { KIND_ADAPTERS, type Queue } from '../data/collections/kinds.ts'
+import { parseJson, parseLifetime, toJson } from '../data/values.ts'
 import type { OpenCollection } from './collection-cache.ts'
+import { isCut } from './display.ts'
 
 /** An entry as the page displays it: the JSON text of each field. */
 export type DisplayedEntry = Readonly<Record<string, string>>
@@ -11,7 +12,7 @@ export type DisplayedEntry = Readonly<Record<string, string>>
 export interface CollectionEdit {
   /** The entries to remove, or the one entry that `put` replaces. */
   readonly old: readonly DisplayedEntry[]
-  /** The user's input for each field, as JSON or plain text. A Map also takes `ttl`; if it is blank, the entry keeps its own. */
+  /** The JSON text of each field. A Map also takes `ttl` as plain text; if it is blank, the entry keeps its own. */
   readonly put?: Readonly<Record<string, string>>
 }
 
@@ -21,7 +22,7 @@ export function editIn(body: unknown): CollectionEdit & { readonly group: string
   const isEntry = (entry: unknown): boolean =>
     typeof entry === 'object' && entry !== null && Object.values(entry).every((text) => typeof text === 'string')
   if (typeof group !== 'string' || !Array.isArray(old) || !old.every(isEntry) || (put !== undefined && !isEntry(put)))
-    return fail('ERR_INVALID_OPTION', 'an edit must have the form {"group": id, "old": [{field: json}], "put": {field: text}}')
+    return fail('ERR_INVALID_OPTION', 'an edit must have the form {"group": id, "old": [{field: json}], "put": {field: json}}')
   return { group, old: old as readonly DisplayedEntry[], ...(put !== undefined && { put }) }
 }
 
@@ -60,30 +61,34 @@ async function apply({ kind, handle, adapter }: OpenCollection, { old, put }: Co
   if (put === undefined)
     return replaced === undefined ? fail('ERR_INVALID_OPTION', 'the edit is empty; give "old" or "put"') : changes.remove(handle, shown)
   if (others.length > 0) fail('ERR_INVALID_OPTION', `"put" replaces one entry, but "old" has ${shown.length}`)
-  const samples = Iterator.from(adapter.entries(handle)).take(SAMPLE).toArray()
-  const typed = mapped(put, (text, field) => field === 'ttl' ? text.trim() : valueOf(text, samples.map((entry) => entry[field]))) // prettier-ignore
+  const typed = mapped(put, (text, field) => (field === 'ttl' ? text.trim() : parseJson(text)))
   // The user never enters an index, and enters a key only for a new entry.
   const required = adapter.fields.filter((field) => field !== 'index' && (field !== 'key' || replaced === undefined))
   complete(typed, required)
   return replaced === undefined ? changes.add(handle, typed) : changes.replace(handle, replaced, typed)
 }
 
-/** Number of existing entries that are sampled to decide whether an input is text or a number. */
-const SAMPLE = 100
-
 const map: Changes<MapWriter<unknown, unknown>> = {
   add: async (handle, { key, value, ttl }) => {
     const written = await handle.compareExchange(key, undefined, value, parseLifetime((ttl as string) || 'never'))
     return written.result ? written : exists(key)
   },
-  replace: async (handle, { key, value }, { value: next, ttl }) =>
-    checked(await handle.compareExchange(key, value, next, ttl ? parseLifetime(ttl as string) : remaining(handle, key))),
-  remove: (handle, old) =>
-    removeEach(
+  replace: async (handle, { key, value }, { value: next, ttl }) => {
+    if (ttl) return checked(await handle.compareExchange(key, value, next, parseLifetime(ttl as string)))
+    // The remaining time must come from a current replica.
+    const current = await KIND_ADAPTERS.map.noOp(handle)
+    if (!isEqual(handle.get(key), value)) changed()
+    // Writing the same value again would only end the entry's lease.
+    return isEqual(value, next) ? current : checked(await handle.compareExchange(key, value, next, remaining(handle, key)))
+  },
+  remove: async (handle, old) => {
+    await KIND_ADAPTERS.map.noOp(handle)
+    return removeEach(
       old,
-      ({ key, value }, next) => handle.compareExchange(key, value, next, next === undefined ? {} : remaining(handle, key)),
+      ({ key, value }) => handle.compareExchange(key, value),
       ({ key, value }) => isEqual(handle.get(key), value),
-    ),
+    )
+  },
 }
 
 /** Returns the option that keeps an entry's time to live. A write without it makes the entry permanent. */
@@ -156,12 +161,14 @@ const queue: Changes<Queue> = {
     const written = checked(await handle.compareExchangeValue(old['key'], old['value'], value))
     return isEqual(priority, old['priority']) ? written : handle.updatePriority(old['key'], priority as number)
   },
-  remove: (handle, old) =>
-    removeEach(
+  remove: async (handle, old) => {
+    await KIND_ADAPTERS['priority-queue'].noOp(handle)
+    return removeEach(
       old,
-      ({ key, value }, next) => handle.compareExchangeValue(key, value, next),
+      ({ key, value }) => handle.compareExchangeValue(key, value),
       (entry) => isQueued(handle, entry),
-    ),
+    )
+  },
 }
 
 const CHANGES: Readonly<Record<EntryKind, Changes<never>>> = { map, set, vec, cell, once, 'priority-queue': queue }
@@ -169,18 +176,16 @@ const CHANGES: Readonly<Record<EntryKind, Changes<never>>> = { map, set, vec, ce
 /**
  * Removes entries that still match what the page displayed. If any entry had already changed before the call, nothing
  * is removed. An entry that changes during the call is kept, and the error names it.
+ *
+ * The caller first makes a write that changes nothing, which completes only once this replica has applied all earlier writes.
  */
 async function removeEach(
   old: readonly Fields[],
-  exchange: (entry: Fields, next: unknown) => Promise<Committed<boolean>>,
+  remove: (entry: Fields) => Promise<Committed<boolean>>,
   isAsShown: (entry: Fields) => boolean,
 ): Promise<Committed<unknown>> {
-  const [probe = {}] = old
-  // Bring this replica up to date, by writing the first entry's value back unchanged. A write completes only once the
-  // replica has applied all earlier writes.
-  await exchange(probe, probe['value'])
   if (!old.every(isAsShown)) changed()
-  const written = await Promise.all(old.map((entry) => exchange(entry, undefined)))
+  const written = await Promise.all(old.map(remove))
   const kept = old.filter((_, i) => written[i]?.result !== true).map(({ key }) => textOf(key))
   if (kept.length === 0) return written.at(-1) as Committed<boolean>
   if (kept.length === old.length) changed()
@@ -212,12 +217,9 @@ async function keptOrUndone(
   )
 }
 
-/**
- * Parses a value that the page displayed as JSON. Throws if the value was truncated, which shows as a trailing
- * ellipsis. Valid JSON never ends with one.
- */
+/** Parses a value that the page displayed as JSON. Throws if the value was truncated. */
 function shownValue(json: string): unknown {
-  if (json.endsWith('…')) fail('ERR_INVALID_DATUM', 'an entry is too long to be shown in full and cannot be compared; use the command line')
+  if (isCut(json)) fail('ERR_INVALID_DATUM', 'an entry is too long to be shown in full and cannot be compared; use the command line')
   return parseJson(json)
 }
 

@@ -4,10 +4,12 @@ import { toJson } from '../data/values.ts'
 import { invalidOption } from '../errors.ts'
 import { JOB_STATE_ORDER } from '../monitor/collections.ts'
 import type { CachedCollection } from './collection-cache.ts'
-import { queryOf, truncated } from './rows.ts'
+import { truncated } from './display.ts'
+import { queryOf } from './rows.ts'
 import type { JobEdit, JobRow, JobRows, QueueEdit } from './types.ts'
 
 type Queue = WorkQueueWriter<unknown, unknown>
+type Job = JobInfo<unknown, unknown>
 
 /** Returns the collection's handle. Throws `ERR_INVALID_OPTION` unless the collection is a WorkQueue. */
 export function queueOf({ kind, handle }: CachedCollection): Queue {
@@ -15,50 +17,92 @@ export function queueOf({ kind, handle }: CachedCollection): Queue {
   return handle as unknown as Queue
 }
 
-/** Returns the counts, and the oldest jobs in the state that the query names, or else the job with its `id`. */
+/** Returns the counts, and the oldest jobs in the state that the query names, or else the jobs with its `id`. */
 export function jobRows(queue: Queue, query: URLSearchParams): JobRows {
   const state = JOB_STATE_ORDER.find((each) => each === query.get('state'))
   const id = query.get('id') ?? ''
-  const jobs = id === '' ? [...Iterator.from(queue.jobs(state)).take(queryOf(query).limit)] : [queue.get(id) ?? []].flat()
-  return { counts: queue.counts, jobs: jobs.map(rowOf), isPaused: queue.isPaused, isOnline: queue.isOnline }
+  const { limit, opened } = queryOf(query)
+  const jobs = Iterator.from(id === '' ? queue.jobs(state) : jobsCalled(queue, id)).take(limit)
+  const { counts, isPaused, isOnline } = queue
+  return { counts, jobs: Array.from(jobs, rowOf), opened: opened === undefined ? undefined : rowWith(queue, opened), isPaused, isOnline }
 }
 
-function rowOf({ data, result, ...job }: JobInfo<unknown, unknown>): JobRow {
+/** Finds a job by its id. Spaces around an id are invisible, so they count only if that id exists. */
+function jobsCalled(queue: Queue, id: string): Iterable<Job> {
+  const job = queue.get(id) ?? queue.get(id.trim() || id)
+  return job === undefined ? Iterator.from(queue.jobs()).filter((each) => each.id.trim() === id.trim()) : [job]
+}
+
+function rowWith(queue: Queue, id: string): JobRow | null {
+  const job = queue.get(id)
+  return job === undefined ? null : rowOf(job)
+}
+
+function rowOf(job: Job): JobRow {
+  const { data, result, ...facts } = job
   const textOf = (value: unknown): string => truncated(JSON.stringify(toJson(value)))
-  return { ...job, data: textOf(data), ...(result !== undefined && { result: textOf(result) }) }
+  return { ...facts, stamp: stampOf(job), data: textOf(data), ...(result !== undefined && { result: textOf(result) }) }
+}
+
+function stampOf({ addedAt, startedAt, attempt }: Job): string {
+  return [addedAt, startedAt, attempt].join('/')
 }
 
 /** Validates the body of a request to change a job. Throws `ERR_INVALID_OPTION`. */
 export function jobChangeIn(body: unknown): JobEdit {
-  const { group, action, id, state } = (body ?? {}) as Partial<JobEdit>
+  const { group, action, id, state, stamp } = (body ?? {}) as Partial<JobEdit>
   const isValid = typeof group === 'string' && typeof id === 'string' && state !== undefined && JOB_STATE_ORDER.includes(state)
-  if (isValid && (action === 'retry' || action === 'remove')) return { group, action, id, state }
+  if (isValid && (action === 'retry' || action === 'remove')) return { group, action, id, state, stamp }
   throw invalidOption(
     'a change of a job must have the form {"group": id, "action": "retry" or "remove", "id": text, "state": the displayed state}',
   )
 }
 
 /**
- * Retries or removes a job. Rejects with `ERR_SUPERSEDED` if the job has left the state that the page displayed, so that
- * removing a waiting job does not cancel one that has started. The state is compared one round trip before the write.
+ * Retries or removes a job. Rejects with `ERR_SUPERSEDED` if the job is not as the page displayed it, so that
+ * removing a waiting job does not cancel one that has started. The job is compared one round trip before the write.
  */
-export async function changeJob(queue: Queue, { action, id, state }: JobEdit): Promise<void> {
-  if (queue.get(id)?.state === state && (await queue[action](id)).result) return
-  const now = queue.get(id)?.state
-  const why = now === undefined ? 'is no longer in the queue' : now === state ? 'has not failed' : `is now ${now}`
-  throw new MosaikError('ERR_SUPERSEDED', `the job ${why}; nothing was changed`)
+export async function changeJob(queue: Queue, edit: JobEdit): Promise<void> {
+  const { action, id } = edit
+  await queue.when.current()
+  const change = changeSince(queue, edit)
+  if (change === undefined && (await queue[action](id)).result) return
+  throw new MosaikError('ERR_SUPERSEDED', `the job ${change ?? changeSince(queue, edit) ?? 'has not failed'}; nothing was changed`)
+}
+
+/** Says how a job differs from what the page displayed. Undefined if it does not. */
+function changeSince(queue: Queue, { id, state, stamp }: Pick<JobEdit, 'id' | 'state' | 'stamp'>): string | undefined {
+  const job = queue.get(id)
+  if (job === undefined) return 'is no longer in the queue'
+  if (job.state !== state) return `is now ${job.state}`
+  return stamp === undefined || stamp === stampOf(job) ? undefined : 'has run again or was replaced'
 }
 
 /** Validates the body of a request to change a whole queue. Throws `ERR_INVALID_OPTION`. */
 export function queueChangeIn(body: unknown): QueueEdit {
-  const { group, action, state } = (body ?? {}) as QueueEdit
+  const { group, action, state, only } = (body ?? {}) as QueueEdit
   const actions = ['pause', 'resume', 'retryAll', 'removeAll']
-  if (typeof group === 'string' && actions.includes(action) && JOB_STATE_ORDER.includes(state)) return { group, action, state }
+  const namesJobs = only === undefined || (Array.isArray(only) && only.every((job: Partial<JobRow> | null) => typeof job?.id === 'string'))
+  if (typeof group === 'string' && actions.includes(action) && JOB_STATE_ORDER.includes(state) && namesJobs)
+    return { group, action, state, only }
   throw invalidOption(
     `a change of a queue must have the form {"group": id, "action": one of ${actions.join(', ')}, "state": the displayed state}`,
   )
 }
 
-export async function changeQueue(queue: Queue, { action, state }: QueueEdit): Promise<void> {
-  await (action === 'removeAll' ? queue.removeAll({ state }) : queue[action]())
+/** Changes a whole queue. Rejects with `ERR_SUPERSEDED` if a job in `only` has changed, and then removes none. */
+export async function changeQueue(queue: Queue, { action, state, only }: QueueEdit): Promise<void> {
+  if (action !== 'removeAll') await queue[action]()
+  else if (only === undefined) await queue.removeAll({ state })
+  else await removeNamed(queue, state, only)
+}
+
+async function removeNamed(queue: Queue, state: QueueEdit['state'], jobs: NonNullable<QueueEdit['only']>): Promise<void> {
+  await queue.when.current()
+  const remaining = jobs.filter(({ id }) => queue.get(id) !== undefined)
+  for (const job of remaining) {
+    const change = changeSince(queue, { ...job, state })
+    if (change !== undefined) throw new MosaikError('ERR_SUPERSEDED', `the job ${JSON.stringify(job.id)} ${change}; nothing was removed`)
+  }
+  await Promise.all(remaining.map(({ id }) => queue.remove(id)))
 }

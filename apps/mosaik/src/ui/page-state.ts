@@ -1,7 +1,7 @@
 import { listAlerts } from '../monitor/alerts.ts'
 import { unreportedCount } from '../monitor/collections.ts'
 import { type CallEdge, type FunctionState, functionTitle, isFailing, isInTrouble } from '../monitor/index.ts'
-import type { Overview, StreamEdge } from '../monitor/index.ts'
+import type { GroupState, Overview, StreamEdge } from '../monitor/index.ts'
 import { unopenedGroups } from '../monitor/stores.ts'
 import type { Trends } from './trends.ts'
 import type { PageFunction, PageState } from './types.ts'
@@ -24,7 +24,8 @@ export interface PageContext {
 }
 
 export function pageStateOf(overview: Overview, { network, canWrite, now, trends }: PageContext): PageState {
-  const { groups, collections, databases, warnings } = overview
+  const { collections, databases, warnings } = overview
+  const groups = overview.groups.map(stoppedIfDeserted)
   const edges = overview.streams.flatMap((stream) => stream.edges)
   const least = edges.length <= MAX_EDGES ? -1 : (edges.map(weightOf).toSorted((a, b) => b - a)[MAX_EDGES] ?? -1)
   const streams = overview.streams.map((stream) => ({
@@ -37,9 +38,10 @@ export function pageStateOf(overview: Overview, { network, canWrite, now, trends
   const omittedCalls = callEdgesOf(overview.functions).length - callEdgesOf(functions).length
   return {
     now,
+    polledAt: overview.at,
     network,
     canWrite,
-    notices: listAlerts(overview, now),
+    notices: listAlerts({ ...overview, groups }, now),
     nodes: overview.nodes.filter(({ isVisitor }) => !isVisitor).map(({ report: _, ...node }) => node),
     groups: [...groups, ...unopenedGroups(overview)],
     streams,
@@ -61,6 +63,13 @@ export function pageStateOf(overview: Overview, { network, canWrite, now, trends
       warnings: Math.max(0, warnings.length - MAX_WARNINGS),
     },
   }
+}
+
+/** A group whose members are all unreachable has nobody left to report that it has stopped. */
+function stoppedIfDeserted(group: GroupState): GroupState {
+  const { health, members } = group
+  const isDeserted = health === 'unknown' && members.length > 0 && members.every(({ isReachable }) => !isReachable)
+  return isDeserted ? { ...group, health: 'stopped' } : group
 }
 
 /**

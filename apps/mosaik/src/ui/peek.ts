@@ -5,7 +5,7 @@ import type { Network } from '@mosaik/node'
 import type { Overview } from '../monitor/index.ts'
 import { versionsOf } from '../data/streams.ts'
 import { toJson } from '../data/values.ts'
-import { truncated } from './rows.ts'
+import { truncated } from './display.ts'
 
 const ITEMS = 10
 /** Maximum time to wait for each item of the stream, ms. */

@@ -10,6 +10,10 @@ import { peek } from './peek.ts'
 import type { ApiHandlers } from './routes.ts'
 import { followChanges, followRows, queryOf } from './rows.ts'
 import type { Trends } from './trends.ts'
+import { writingOnce } from './write-once.ts'
+
+/** Time for which the event of an overview is reused, ms. The page takes the age of its data from the event's `now`. */
+const REUSE_MS = 500
 
 export interface OverviewSource {
   /** Name of the network, as the page displays it. */
@@ -25,15 +29,15 @@ export interface OverviewSource {
  * any node.
  */
 export function overviewHandlers({ network, canWrite, overview, trends, clock }: OverviewSource): Pick<ApiHandlers, 'events' | 'values'> {
-  let drawn: { readonly of: Overview; readonly event: PageEvent } | undefined
+  let drawn: { readonly of: Overview; readonly at: number; readonly event: PageEvent } | undefined
   /**
    * Converts an overview to the event that is sent to browsers. The latest result is cached, so that an overview is
    * serialized only once for all browsers.
    */
   const draw = (now: Overview): PageEvent => {
-    if (drawn?.of === now) return drawn.event
+    if (drawn?.of === now && clock.now() - drawn.at < REUSE_MS) return drawn.event
     const page = pageStateOf(now, { network, canWrite, now: clock.now(), trends })
-    drawn = { of: now, event: { name: 'picture', json: JSON.stringify(page) } }
+    drawn = { of: now, at: page.now, event: { name: 'picture', json: JSON.stringify(page) } }
     return drawn.event
   }
   return {
@@ -78,7 +82,7 @@ export function networkHandlers({ network, overview, cache }: NetworkSource): Pi
           yield { name: 'jobs', json: JSON.stringify(rows) }
       },
     },
-    writes: {
+    writes: writingOnce({
       async edit(body) {
         const { group, ...edit } = editIn(body)
         using lent = await cache.acquire(group)
@@ -94,6 +98,6 @@ export function networkHandlers({ network, overview, cache }: NetworkSource): Pi
         using lent = await cache.acquire(change.group)
         await changeJob(queueOf(lent.collection), change)
       },
-    },
+    }),
   }
 }

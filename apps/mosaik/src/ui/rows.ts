@@ -1,22 +1,21 @@
+import type { CollectionEntry } from '@mosaik/collections/internal'
 import type { Clock, WaitOptions } from '@mosaik/core'
 import { sleep } from '@mosaik/core'
-import { toJson } from '../data/values.ts'
+import type { Queue } from '../data/collections/kinds.ts'
+import { parseJson, toJson } from '../data/values.ts'
+import { hasKeys, keyPlaceIn, MAX_ROWS, truncated } from './display.ts'
 import { raceWaits } from './events.ts'
 import type { OpenCollection } from './collection-cache.ts'
+import { rankingFor } from './search.ts'
 import type { Rows } from './types.ts'
 
 export interface RowQuery {
-  /**
-   * Search words. An entry matches if any field contains one of them, ignoring case. If there are none, all entries
-   * match.
-   */
-  readonly words: readonly string[]
+  /** The search as the user has typed it. A blank one matches all entries. */
+  readonly search: string
   readonly limit: number
+  /** The key of the entry that the window has open, as JSON. */
+  readonly opened: string | undefined
 }
-
-const MAX_TEXT = 10_000
-const MAX_ROWS = 1_000
-const MAX_WORDS = 100
 
 /**
  * Minimum pause between two scans of a collection, ms. After a slow scan, the pause grows to `PAUSE_FACTOR` times the
@@ -29,9 +28,12 @@ const SLICE_MS = 8
 const ENTRIES_PER_CLOCK_CHECK = 64
 
 export function queryOf(params: URLSearchParams): RowQuery {
-  const words = (params.get('find') ?? '').toLowerCase().split(/[\s,;]+/).filter((word) => word !== '') // prettier-ignore
   const limit = Number(params.get('limit') ?? 100)
-  return { words: words.slice(0, MAX_WORDS), limit: Number.isInteger(limit) ? Math.min(MAX_ROWS, Math.max(1, limit)) : 100 }
+  return {
+    search: params.get('find') ?? '',
+    limit: Number.isInteger(limit) ? Math.min(MAX_ROWS, Math.max(1, limit)) : 100,
+    opened: params.get('open') ?? undefined,
+  }
 }
 
 /** Yields the matching rows now and after each change, until the collection closes. */
@@ -43,7 +45,8 @@ export function followRows(
 ): AsyncGenerator<Rows, void, undefined> {
   return followChanges(open.handle, clock, waiting, async () => {
     const { version, isOnline } = open.handle
-    return { ...(await find(open, query, clock, waiting)), version: version.index, isOnline }
+    const opened = query.opened === undefined ? undefined : rowWith(open, query.opened)
+    return { ...(await find(open, query, clock, waiting)), opened, version: version.index, isOnline }
   })
 }
 
@@ -67,35 +70,49 @@ function nextChange({ when, isOnline }: OpenCollection['handle'], { signal }: Wa
   return raceWaits(signal, (within) => [when.updated({ signal: within }), (isOnline ? when.offline : when.online)({ signal: within })])
 }
 
-async function find({ handle, adapter }: OpenCollection, { words, limit }: RowQuery, clock: Clock, waiting: WaitOptions) {
+async function find(open: OpenCollection, { search, limit }: RowQuery, clock: Clock, waiting: WaitOptions) {
+  const { handle, adapter } = open
   const { fields } = adapter
-  const rows: (readonly string[])[] = []
-  const expiresAt: (number | null)[] = []
-  let [found, looked, paused] = [0, 0, clock.monotonic()]
+  const rankOf = rankingFor(search)
+  const keyPlace = keyPlaceIn(fields)
+  /** The first `limit` entries of each rank. */
+  const ranked: CollectionEntry[][] = []
+  let found = 0
+  let looked = 0
+  let paused = clock.monotonic()
   for (const entry of adapter.entries(handle)) {
-    if (words.length === 0 && rows.length === limit) return { fields, rows, expiresAt, found: sizeOf(handle) ?? found }
-    const texts = fields.map((field) => JSON.stringify(toJson(entry[field])))
-    if (words.length === 0 || texts.some((text) => words.some((word) => text.toLowerCase().includes(word)))) {
+    if (rankOf === undefined && found === limit) {
+      found = sizeOf(handle) ?? found
+      break
+    }
+    const values = fields.map((field) => toJson(entry[field]))
+    const rank = rankOf === undefined ? 0 : rankOf(values[keyPlace], values)
+    if (rank !== undefined) {
       found++
-      if (rows.length < limit) {
-        const ttl = adapter.ttlOf?.(handle, entry)
-        rows.push(texts.map(truncated))
-        expiresAt.push(ttl === undefined ? null : clock.now() + ttl)
-      }
+      const peers = (ranked[rank] ??= [])
+      if (peers.length < limit) peers.push(entry)
     }
     if (++looked % ENTRIES_PER_CLOCK_CHECK !== 0 || clock.monotonic() - paused < SLICE_MS) continue
     await sleep(clock, 0, waiting)
     paused = clock.monotonic()
   }
-  return { fields, rows, expiresAt, found }
+  const shown = ranked.flat().slice(0, limit)
+  const expiresAt = shown.map((entry) => adapter.ttlOf?.(handle, entry)).map((ttl) => (ttl === undefined ? null : clock.now() + ttl))
+  return { fields, rows: shown.map((entry) => rowOf(fields, entry)), expiresAt, found }
 }
 
-/**
- * Truncates JSON after `MAX_TEXT` characters and appends an ellipsis. A truncated result is not JSON, so send it as a
- * string.
- */
-export function truncated(json: string): string {
-  return json.length > MAX_TEXT ? `${json.slice(0, MAX_TEXT).toWellFormed()}…` : json
+function rowOf(fields: readonly string[], entry: CollectionEntry): readonly string[] {
+  return fields.map((field) => truncated(JSON.stringify(toJson(entry[field]))))
+}
+
+/** Returns the row of the entry with this key in a Map, Set or PriorityQueue, or null if there is none. */
+function rowWith({ kind, handle, adapter }: OpenCollection, json: string): Rows['opened'] {
+  if (!hasKeys(kind)) return undefined
+  const keyed = handle as Queue
+  const key = parseJson(json)
+  if (!keyed.has(key)) return null
+  if (kind === 'set') return rowOf(adapter.fields, { value: key })
+  return rowOf(adapter.fields, { key, value: keyed.get(key), ...(kind === 'priority-queue' && { priority: keyed.priorityOf(key) }) })
 }
 
 function sizeOf(handle: object): number | undefined {

@@ -22,6 +22,8 @@ export interface PageState {
    * The server's time, ms since the epoch. The page calculates ages from it, because the browser's clock may differ.
    */
   readonly now: number
+  /** End of the latest polling round, on the same clock. */
+  readonly polledAt: number
   /** Name of the network, as given to `mosaik ui`. */
   readonly network: string
   readonly canWrite: boolean
@@ -64,7 +66,7 @@ export interface PageFunction extends FunctionState {
   readonly trend: readonly number[]
 }
 
-/** A stream's rates of items and of dropped items at one moment, or a function's rates of calls and of failed calls. */
+/** A stream's mean rates of items and of dropped items since the previous sample, or a function's rates of calls and of failed calls. */
 export interface Sample {
   /** Time of the sample, ms since the epoch. */
   readonly at: number
@@ -85,18 +87,25 @@ export interface Rows {
   readonly expiresAt: readonly (number | null)[]
   /** Number of entries that match the search, including those left out of `rows` because of the row limit. */
   readonly found: number
+  /** The row whose key the window has asked for, whether or not it is in `rows`. Null if there is no such entry. */
+  readonly opened: readonly string[] | null | undefined
   readonly version: number
   /** Whether the collection is online. If not, the rows are the last known state. */
   readonly isOnline: boolean
 }
 
 /** A job with its data and result as JSON, which is truncated like the fields of `Rows`. */
-export type JobRow = JobInfo<string, string>
+export interface JobRow extends JobInfo<string, string> {
+  /** A text that changes when the job starts an attempt, or when another job takes its id. */
+  readonly stamp: string
+}
 
 /** The jobs of a WorkQueue that a browser window displays. */
 export interface JobRows {
   readonly counts: JobCounts
   readonly jobs: readonly JobRow[]
+  /** The job that the window has asked for, whether or not it is in `jobs`. Null if there is no such job. */
+  readonly opened: JobRow | null | undefined
   readonly isPaused: boolean
   /** Whether the queue is online. If not, the jobs are the last known state. */
   readonly isOnline: boolean
@@ -109,6 +118,8 @@ export interface JobEdit {
   readonly id: string
   /** The state in which the page displayed the job. */
   readonly state: keyof JobCounts
+  /** The job's `stamp` at that time. */
+  readonly stamp?: string | undefined
 }
 
 /** The page's request to change a whole queue. */
@@ -117,4 +128,6 @@ export interface QueueEdit {
   readonly action: 'pause' | 'resume' | 'retryAll' | 'removeAll'
   /** The state whose jobs the page displayed. `removeAll` removes the jobs in it. */
   readonly state: keyof JobCounts
+  /** The jobs that the confirmation of `removeAll` has named. If given, no other job is removed. */
+  readonly only?: readonly Pick<JobRow, 'id' | 'stamp'>[] | undefined
 }

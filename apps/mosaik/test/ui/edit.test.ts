@@ -59,14 +59,32 @@ it('removes several entries of a map, and none when one has changed', () =>
 
 it('sets a ttl, and keeps it through an edit or a refused removal', () =>
   withPage('map', Jobs, async (jobs, edit, world) => {
-    await edit({ old: [], put: { key: 'a', value: 'new', ttl: '1m' } })
+    await edit({ old: [], put: { ...shown({ key: 'a', value: 'new' }), ttl: '1m' } })
     await sleep(world.clock, 20_000)
-    await edit({ old: [shown({ key: 'a', value: 'new' })], put: { value: 'done', ttl: '' } })
+    await edit({ old: [shown({ key: 'a', value: 'new' })], put: { value: '"done"', ttl: '' } })
     await expect(edit({ old: [done('a'), done('b')] })).rejects.toMatchObject(SUPERSEDED)
     expect(jobs.ttlOf('a')).toBeCloseTo(40_000, -4)
-    await edit({ old: [done('a')], put: { value: 'done', ttl: 'never' } })
+    await edit({ old: [done('a')], put: { value: '"done"', ttl: 'never' } })
     expect(jobs.ttlOf('a')).toBeUndefined()
   }))
+
+it('keeps a lease through an unchanged save and a refused removal', async () => {
+  await using world = simWorld({ seed: 1 })
+  const ann = await world.node('net')
+  const bob = await world.node('net', { discovery: { bootstrap: ann.local.addresses } })
+  const handle = ann.collections.writer(Jobs)
+  await world.run(handle.when.online())
+  const holder = bob.collections.writer(Jobs, { preference: 'observer' })
+  const edit = (change: CollectionEdit) => writeEdit({ kind: 'map', handle, adapter: KIND_ADAPTERS.map } as OpenCollection, change)
+  await world.run(async () => {
+    await holder.insert('a', 'done', { lease: true })
+    await edit({ old: [done('a')], put: { value: '"done"', ttl: '' } })
+    await expect(edit({ old: [done('a'), done('b')] })).rejects.toMatchObject(SUPERSEDED)
+    await holder.close()
+    await sleep(world.clock, 30_000)
+  })
+  expect(handle.has('a')).toBe(false)
+})
 
 it('keeps and names an entry that changes while several are removed', () =>
   withPage('map', Jobs, async (jobs, edit, world) => {
@@ -83,7 +101,7 @@ it('neither removes nor replaces an entry of a queue whose value or priority has
     const old = [shown({ priority: 1, key: 'a', value: 'done' })]
     const changes = [() => queue.updateValue('a', 'restarted'), () => queue.updatePriority('a', 2)]
     for (const change of changes) {
-      for (const attempt of [{ old }, { old, put: { priority: '5', value: 'mine' } }]) {
+      for (const attempt of [{ old }, { old, put: shown({ priority: 5, value: 'mine' }) }]) {
         await queue.insert(1, 'a', 'done')
         await sleep(world.clock, 1_000)
         await change()
@@ -93,14 +111,16 @@ it('neither removes nor replaces an entry of a queue whose value or priority has
       }
     }
     await queue.insert(1, 'b', 'theirs')
-    await expect(edit({ old: [], put: { priority: '5', key: 'b', value: 'mine' } })).rejects.toMatchObject({ code: 'ERR_ALREADY_EXISTS' })
+    await expect(edit({ old: [], put: shown({ priority: 5, key: 'b', value: 'mine' }) })).rejects.toMatchObject({
+      code: 'ERR_ALREADY_EXISTS',
+    })
     await queue.insert(1, 'a', 'done')
-    await edit({ old, put: { priority: '5', value: 'mine' } })
+    await edit({ old, put: shown({ priority: 5, value: 'mine' }) })
     await edit({ old: [shown({ priority: 1, key: 'b', value: 'theirs' })] })
     expect([...queue]).toEqual([[5, 'a', 'mine']])
   }))
 
-it.each([{}, { put: { value: 'mine' } }])('leaves a list alone whose items have moved before or during the edit %o', (change) =>
+it.each([{}, { put: shown({ value: 'mine' }) }])('leaves a list alone whose items have moved before or during the edit %o', (change) =>
   withPage('vec', List, async (list, edit, world) => {
     await list.extend(['a', 'b'])
     await sleep(world.clock, 1_000)
@@ -127,7 +147,7 @@ it('removes an item of a list once when two windows ask at the same time', () =>
 it('leaves a cell alone that has changed', () =>
   withPage('cell', Mode, async (mode, edit) => {
     await mode.write('theirs')
-    const [old, put] = [[shown({ value: 'old' })], { value: 'mine' }]
+    const [old, put] = [[shown({ value: 'old' })], shown({ value: 'mine' })]
     for (const attempt of [{ old }, { old, put }, { old: [], put }]) await expect(edit(attempt)).rejects.toMatchObject(SUPERSEDED)
     expect(mode.get()).toBe('theirs')
   }))

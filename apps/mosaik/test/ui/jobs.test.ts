@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { type Handle, withAdapter } from '../../src/ui/collection-cache.ts'
-import { changeJob, jobChangeIn, jobRows, queueChangeIn, queueOf } from '../../src/ui/jobs.ts'
+import { changeJob, changeQueue, jobChangeIn, jobRows, queueChangeIn, queueOf } from '../../src/ui/jobs.ts'
 import { mailsOn } from '../commands/coordination.ts'
 import { simulate } from '../commands/simulated.ts'
 
@@ -24,11 +24,28 @@ it('does not change a job that has left the displayed state', () =>
     expect(mails.counts).toMatchObject({ completed: 1, failed: 1, waiting: 1 })
   }))
 
+it('removes none of the jobs that a confirmation has named if one has changed', () =>
+  simulate(async ({ node }) => {
+    const mails = await mailsOn(await node('ann'))
+    await mails.add('to eve', { id: 'other' })
+    const only = jobRows(mails as never, new URLSearchParams('state=waiting')).jobs
+    await mails.remove('other')
+    await mails.add('later', { id: 'other', delay: '1h' })
+    const removal = queueChangeIn({ group: '', action: 'removeAll', state: 'waiting', only })
+    await expect(changeQueue(mails as never, removal)).rejects.toThrow('the job "other" is now delayed; nothing was removed')
+    expect(mails.counts).toMatchObject({ waiting: 1, delayed: 1 })
+  }))
+
 it('refuses other actions, and collections of another kind', () => {
   const valid = { group: 'g', action: 'retry', id: 'a', state: 'failed' }
   for (const body of [null, { ...valid, action: 'close' }, { ...valid, id: 7 }, { ...valid, state: undefined }])
     expect(() => jobChangeIn(body)).toThrow('must have the form')
-  for (const body of [null, { ...valid, action: 'close' }, { group: 'g', action: 'removeAll' }])
+  for (const body of [
+    null,
+    { ...valid, action: 'close' },
+    { group: 'g', action: 'removeAll' },
+    { ...valid, action: 'removeAll', only: [null] },
+  ])
     expect(() => queueChangeIn(body)).toThrow('must have the form')
   expect(() => queueOf({ kind: 'map', handle: {} as Handle })).toThrow('has no jobs')
   expect(() => withAdapter({ kind: 'locks', handle: {} as Handle })).toThrow('has no entries')

@@ -1,11 +1,12 @@
 import { uniqueId } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
-import { inlineText, isCut, pretty } from '../../page/json.ts'
+import { inlineText, pretty } from '../../page/json.ts'
 import { conduitsOf } from '../../page/map/conduits.ts'
 import { familiesOf } from '../../page/map/families.ts'
 import { type Flow, flowsOf, type Layout, layoutOf, nextNode } from '../../page/map/layout.ts'
 import { drawingOf, linesOf } from '../../page/map/lines.ts'
 import { buildOverview } from '../../src/monitor/overview.ts'
+import { isCut } from '../../src/ui/display.ts'
 import { pageStateOf } from '../../src/ui/page-state.ts'
 import { createTrends } from '../../src/ui/trends.ts'
 import { channel, NOW, peer, observedNode, stream, traffic } from '../reports.ts'
@@ -103,14 +104,14 @@ describe('values', () => {
     ['"a <b>text</b>"', 'a <b>text</b>', 'a <b>text</b>'],
     [
       '{"base":{"$bigint":"-331"},"of":["x",1]}',
-      '{ base: -331, of: ["x", 1] }',
+      '{ base: -331n, of: ["x", 1] }',
       '{\n  "base": {\n    "$bigint": "-331"\n  },\n  "of": [\n    "x",\n    1\n  ]\n}',
     ],
     ['{"$date":"2026-01-31T12:00:00.000Z"}', '2026-01-31T12:00:00.000Z', '{\n  "$date": "2026-01-31T12:00:00.000Z"\n}'],
-    ['["cut', '["cut', '["cut'],
+    ['["cut…', '["cut…', '["cut…'],
   ])('%s can be read and edited', (json, read, edited) => {
     expect([inlineText(json), pretty(json)]).toEqual([read, edited])
-    expect(isCut(json)).toBe(json === '["cut')
+    expect(isCut(json)).toBe(json === '["cut…')
   })
 })
 

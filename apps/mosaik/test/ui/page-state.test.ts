@@ -90,6 +90,14 @@ describe('the page state', () => {
     expect(picture.nodes).toEqual([expect.not.objectContaining({ report: expect.anything() })])
   })
 
+  it('counts a group as stopped if all its members are unreachable', () => {
+    const dead = ['a', 'b', 'c'].map((name) => unreachable(observedNode(name, {}, { groups: new Set([uniqueId('book')]) })))
+    expect(pageStateOf(look(...dead), setting)).toMatchObject({
+      groups: [{ health: 'stopped' }],
+      notices: [{ severity: 'critical', title: expect.stringContaining('cannot be written to') }],
+    })
+  })
+
   it('prefers edges that lose items, then the busiest ones, and counts the omitted edges', () => {
     const peers = Array.from({ length: 4_500 }, (_, i) => channel(`c${i % 9}`, { rate: traffic(i, i === 3 ? 1 : 0) }))
     const ends = Array.from({ length: 500 }, (_, i) =>
@@ -119,5 +127,22 @@ describe('trends', () => {
     const silent = flowing(0, undefined)
     trends.add({ ...other, streams: [...other.streams, ...silent.streams], at: 1_202_000 })
     expect(trends.recent(uniqueId('ticks') as never).slice(-2)).toEqual([5, 0])
+  })
+
+  it('count every polling round, by its length', () => {
+    const trends = createTrends()
+    // Three items arrive in every other round.
+    for (let round = 0; round <= 8; round++) trends.add(flowing(round * 1_000, round % 2 === 0 ? 0 : 3))
+    // This round has waited 3 s for a dead node.
+    trends.add(flowing(12_000, 10), 9_000)
+    trends.add(flowing(13_000, 0))
+    expect(trends.recent()).toEqual([0, 1.5, 1.5, 1.5, 1.5, 2])
+  })
+
+  it('fall to zero when the last producer of all streams is gone', () => {
+    const trends = createTrends()
+    trends.add(flowing(0, 5))
+    trends.add(flowing(2_000, undefined))
+    expect([trends.recent(), trends.recent(uniqueId('ticks') as never)]).toEqual([[5, 0], [5, 0]]) // prettier-ignore
   })
 })

@@ -1,0 +1,51 @@
+/** Converts between a value's JSON and what the user edits. The type is always explicit, and never guessed from the text. */
+
+export type DraftType = 'text' | 'text with CRLF' | 'number' | 'bigint' | 'boolean' | 'JSON'
+
+export const DRAFT_TYPES: readonly DraftType[] = ['text', 'text with CRLF', 'number', 'bigint', 'boolean', 'JSON']
+
+export interface Draft {
+  readonly type: DraftType
+  /** The contents of the input field. A browser keeps no carriage return there. */
+  readonly text: string
+}
+
+const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i
+const NOT_FINITE = /^(?:NaN|-?Infinity)$/
+/** Matches a control character that an input field would change or hide. */
+const HIDDEN = /[^\P{Cc}\n\t]/u
+
+export function draftOf(json: string): Draft {
+  const value: unknown = JSON.parse(json)
+  if (typeof value === 'string') return draftOfText(value)
+  if (typeof value === 'number') return { type: 'number', text: json }
+  if (typeof value === 'boolean') return { type: 'boolean', text: json }
+  const [[tag, inner] = [], ...others] = Object.entries(value ?? {})
+  if (others.length === 0 && tag === '$bigint') return { type: 'bigint', text: String(inner) }
+  if (others.length === 0 && tag === '$number') return { type: 'number', text: String(inner) }
+  return { type: 'JSON', text: JSON.stringify(value, null, 2) }
+}
+
+/** A text with mixed line ends or with control characters is edited as JSON, where they are visible. */
+function draftOfText(text: string): Draft {
+  if (!HIDDEN.test(text)) return { type: 'text', text }
+  const lines = text.split('\r\n')
+  if (lines.every((line) => !line.includes('\n') && !HIDDEN.test(line))) return { type: 'text with CRLF', text: lines.join('\n') }
+  return { type: 'JSON', text: JSON.stringify(text) }
+}
+
+/** Returns the JSON of a draft. Throws if its text does not fit its type. The server checks a draft of the type `JSON`. */
+export function jsonOf({ type, text }: Draft, field: string): string {
+  if (type === 'text') return JSON.stringify(text)
+  if (type === 'text with CRLF') return JSON.stringify(text.replaceAll('\n', '\r\n'))
+  const word = text.trim()
+  if (type === 'JSON' && word !== '') return text
+  if (type === 'number' && NUMBER.test(word)) return word
+  if (type === 'number' && NOT_FINITE.test(word)) return JSON.stringify({ $number: word })
+  if (type === 'bigint' && /^-?\d+n?$/.test(word)) return JSON.stringify({ $bigint: word.replace('n', '') })
+  if (type === 'boolean' && (word === 'true' || word === 'false')) return word
+  const example = { number: '-1.5', bigint: '42', boolean: 'true or false', JSON: '{"a": 1}' }[type]
+  throw new Error(
+    `the ${field} ${JSON.stringify(word.slice(0, 40))} does not fit the type ${type}; write it like ${example}, or choose another type`,
+  )
+}
