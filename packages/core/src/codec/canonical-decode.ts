@@ -139,7 +139,7 @@ class Reader {
     return items
   }
 
-  /** Passes over a value, and refuses what `value` would refuse. It builds no text, list or object. */
+  /** Passes over a value, and refuses what `value` would refuse. It builds no text, list, object, Set or Map. */
   #check(depth: number): void {
     const end = endOfCommon(this.#bytes, this.position)
     if (end >= 0 && end <= this.#end) this.position = end
@@ -149,7 +149,8 @@ class Reader {
   #checkAny(depth: number): void {
     this.#need(1)
     const major = (this.#bytes[this.position] as number) >> 5
-    if (major < 2 || major > 5 || depth >= this.#depth) this.value(depth)
+    if (major < 2 || major > 6 || depth >= this.#depth) this.value(depth)
+    else if (major === 6) this.#checkTagged(depth)
     else if (major === 2) this.#skip(this.#length())
     else if (major === 3) this.#checkText(this.#length())
     else if (major === 5) this.#checkRecord(this.#length(), depth + 1)
@@ -157,6 +158,32 @@ class Reader {
       const length = this.#length()
       this.#need(length)
       for (let i = 0; i < length; i++) this.#check(depth + 1)
+    }
+  }
+
+  #checkTagged(depth: number): void {
+    const start = this.position
+    const tag = this.#length()
+    this.#need(1)
+    const major = (this.#bytes[this.position] as number) >> 5
+    if (tag === TAG_SET && major === 4) return this.#checkSorted(this.#length(), false, depth + 1)
+    if (tag === TAG_MAP && major === 5) return this.#checkSorted(this.#length(), true, depth + 1)
+    this.position = start
+    this.value(depth)
+  }
+
+  /** Passes over the elements of a Set, or the entries of a Map. */
+  #checkSorted(length: number, hasValues: boolean, depth: number): void {
+    this.#need(hasValues ? 2 * length : length)
+    let previousStart = 0
+    let previousEnd = 0
+    for (let i = 0; i < length; i++) {
+      const start = this.position
+      this.#check(depth)
+      if (i > 0 && !this.#ascends(previousStart, previousEnd, start)) refuse('keys out of order or repeated')
+      previousStart = start
+      previousEnd = this.position
+      if (hasValues) this.#check(depth)
     }
   }
 
