@@ -6,8 +6,6 @@ import { timeBest, timeOnce } from './stopwatch.ts'
 import { inFlight } from './work.ts'
 
 const ROW_MS = 100_000
-/** A read that takes longer is timed only once. */
-const SLOW_US = 200_000
 
 /** Rows that are measured at a usual size N, and at ten times that. */
 export interface Suite {
@@ -72,8 +70,8 @@ export class Sheet {
   /** Like `each`, for a call that does `units` units of work. */
   eachOf(name: string, units: number, work: (i: number) => unknown, baseline?: Baseline): Promise<void> {
     return this.#add(name, async () => {
-      const { us: first, stallMs } = await timeOnce(() => work(0))
-      const us = first > SLOW_US ? first : await timeBest(work)
+      const { stallMs } = await timeOnce(() => work(0))
+      const us = await timeBest(work)
       if (baseline === undefined) return { us: us / units, stallMs }
       return { us: us / units, stallMs, baseline: baseline[0], baselineUs: (await timeBest(baseline[1])) / units }
     })

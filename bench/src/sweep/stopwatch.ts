@@ -4,7 +4,7 @@ import { cpuSeconds, threadCpuSeconds } from '../roles/role.ts'
 
 const ROUNDS = 3
 const ROUND_US = 4_000
-/** A call that takes longer is not repeated. */
+/** A call that takes longer gets only two rounds. One would not do, since a collection of garbage may have slowed it. */
 const SLOW_US = 60_000
 const TIMER_MS = 10
 
@@ -52,7 +52,7 @@ export async function timeBest(work: (i: number) => unknown): Promise<number> {
       }
     }
     least = Math.min(least, (cpuUs() - began) / (i - first))
-    if (least > SLOW_US) break
+    if (round > 0 && least > SLOW_US) break
   }
   return least
 }
