@@ -50,6 +50,13 @@ describe.each([
   })
 })
 
+test('canonicalBounded takes another limit, and names it', () => {
+  const pages = (mib) => Array(1_024 * mib).fill(KIB)
+  const limits = { bytes: 2 * MAX_MESSAGE_BYTES }
+  expect(canonicalBounded(pages(31), limits).length).toBeLessThan(limits.bytes)
+  expect(caught(() => canonicalBounded(pages(50), limits)).message).toContain(`more than ${limits.bytes} encoded bytes`)
+})
+
 test('an array with one huge index is refused without a copy of its holes', () => {
   const sparse = []
   sparse[4e9] = 1

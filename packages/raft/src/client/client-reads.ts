@@ -69,7 +69,7 @@ export class ClientReads {
         'ERR_OFFLINE',
         `${MAX_READS} strong queries to this group are already pending; await some of them before making more`,
       )
-    const { length } = canonicalBounded(question)
+    const { length } = canonicalBounded(question, { bytes: MAX_ASKED_BYTES }, 'the read')
     if (length > MAX_ASKED_BYTES)
       throw new MosaikError(
         'ERR_TOO_LARGE',
