@@ -4,7 +4,7 @@ import { logOnly, metricsScope, reasonOfError } from '@mosaik/core/internal'
 import { hasCode, type OutboxContext } from './context.ts'
 import type { Relay } from './relay.ts'
 import { RowSweep } from './sweep.ts'
-import { LATE_MS, type Survey } from './table.ts'
+import { LATE_ROW_MS, type Survey } from './table.ts'
 
 const POLL_MS = 5_000
 
@@ -57,7 +57,7 @@ export async function poll(context: OutboxContext, relay: Relay): Promise<void> 
 }
 
 function warnOfBacklog({ cursors, warn }: OutboxContext, { waiting, rejected, waitMs, error }: Survey, failure: Error | undefined): void {
-  if (waitMs > LATE_MS) {
+  if (waitMs > LATE_ROW_MS) {
     const cause = cursors.isOnline ? (failure ?? 'rows arrive faster than it takes them') : 'its database is offline'
     warn('has %d jobs that the queue has not taken, the first for %d s: %s', waiting, Math.round(waitMs / 1_000), logOnly(cause))
   }

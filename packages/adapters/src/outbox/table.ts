@@ -7,7 +7,7 @@ export const MAX_BYTES = 1_048_576
 /** Maximum number of rows in one read or change. */
 export const PAGE_ROWS = 256
 /** A row that has waited for this time causes a warning. */
-export const LATE_MS = 30_000
+export const LATE_ROW_MS = 30_000
 export const IS_UNFINISHED = "state NOT IN ('done', 'dropped')"
 
 /** The backlog's counts stop here, so that a long outage does not slow down the replicas. */
@@ -101,7 +101,7 @@ const UNTOUCHED_QUEUES = `WITH RECURSIVE queues (name) AS (
   SELECT min(queue) FROM mosaik_jobs
   UNION ALL SELECT (SELECT min(queue) FROM mosaik_jobs WHERE queue > name) FROM queues WHERE name IS NOT NULL LIMIT ${PAGE_ROWS}
 ) SELECT name FROM queues WHERE NOT EXISTS (SELECT 1 FROM mosaik_jobs WHERE queue = name AND state = 'done')
-  AND (SELECT since FROM mosaik_jobs WHERE queue = name ORDER BY seq) < ${NOW} - ${LATE_MS}`
+  AND (SELECT since FROM mosaik_jobs WHERE queue = name ORDER BY seq) < ${NOW} - ${LATE_ROW_MS}`
 /** What else a row must meet before the sweep looks at it. */
 const IS_DUE: Readonly<Record<RowState, string>> = {
   done: 'true',
