@@ -90,5 +90,5 @@ async function ofHolders(sheet: Sheet, locks: LocksWriter, n: number): Promise<v
   await takeOther()
   // The waits reject when the node closes.
   void Promise.allSettled(times(n, (i) => locks.holders(key(i)).changed({ signal: new AbortController().signal })))
-  await sheet.calls('holders of one lock each: another lock is taken and released', 50, takeOther, { width: 1 })
+  await sheet.each('holders of one lock each: another lock is taken and released', takeOther)
 }

@@ -138,5 +138,5 @@ async function schemas(sheet: Sheet, rig: Rig, n: number): Promise<void> {
   await statements('CREATE TABLE IF NOT EXISTS of an old table, then an insert', 20, (i) =>
     orInsert(i, 'CREATE TABLE IF NOT EXISTS t_0 (id)'),
   )
-  await statements('a new table, then an insert', 10, (i) => orInsert(i, `CREATE TABLE new_${i} (id)`))
+  await statements('a new table, then an insert (scans)', 10, (i) => orInsert(i, `CREATE TABLE new_${i} (id)`))
 }
