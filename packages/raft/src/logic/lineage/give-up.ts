@@ -23,17 +23,18 @@ export type GiveUpCase =
   /**
    * Its lineage has ended in a merge, or has lost its majority, and one with a leader has made `offer`. That is how a voter returns
    * after the others have recovered without it. The member moves. With kept commands, it does so only if that lineage has them all,
-   * and checks that again after the fetch. Otherwise it stays, in conflict with that lineage. See "Moving", "Joining instead" and "Leaving".
+   * and checks that again after the fetch. Otherwise it stays, in conflict with that lineage. Its callers pass over an offer if its own
+   * lineage would win the merge, or can continue alone and would lose commands. See "Moving", "Joining instead" and "Leaving".
    */
   | { readonly kind: 'offered'; readonly next: Lineage; readonly offer: StateOffer }
   /**
    * Its lineage has ended in favour of `next`, which needs members to elect a leader. The member rejoins there, unless `next` lacks a
-   * kept command. See "Without a leader".
+   * kept command. An observer waits for an offer instead. See "Without a leader".
    */
   | { readonly kind: 'heir-needs-members'; readonly next: Lineage }
   /**
    * The members are split over lineages that are each too small to recover, and gather in `next`. The member rejoins there, unless
-   * `next` lacks a kept command. See "Joining instead".
+   * `next` lacks a kept command. One that merges or resubmits may rejoin in any lineage. See "Joining instead".
    */
   | { readonly kind: 'gathering'; readonly next: Lineage }
   /**
@@ -41,7 +42,10 @@ export type GiveUpCase =
    * lacks a kept command, such as an uncommitted one that the recovery has inherited. See "Giving up a log".
    */
   | { readonly kind: 'recovery-overtaken'; readonly next: Lineage }
-  /** It has voted in a lineage of which no reachable member has an entry. It rejoins, and has no command to lose. See "Giving up a log". */
+  /**
+   * It has voted in a lineage, but has no entry, and either another lineage has a leader or no reachable member has an entry. It
+   * rejoins, and has no command to lose. See "Giving up a log".
+   */
   | { readonly kind: 'empty-lineage' }
   /**
    * It is a visitor, such as a command of `mosaik`, and the members have started again without their data. It rejoins, because a
@@ -55,9 +59,10 @@ export type GiveUpCase =
    */
   | { readonly kind: 'contradicted'; readonly othersHaveCommands: boolean }
   /**
-   * The hash of its log at the committed `index` differs from that of the majority or the leader, after restored volumes or a flipped bit. The member
-   * rejoins or stands apart, as if it were contradicted. But it cannot stand apart while it installs a snapshot. It then rejoins, and
-   * only the state that it sets aside has its commands. Unless the others have them all, a rejoin is reported as `diverged`. See "Audits".
+   * The hash of its log at the committed `index` differs from that of the majority or the leader, after restored volumes or a flipped
+   * bit. The member rejoins or stands apart, as if it were contradicted. But it cannot stand apart while it installs a snapshot. It then
+   * rejoins, and only the state that it sets aside has its commands. Unless the others have them all, a rejoin goes on as for
+   * `state-differs`, with the check of the files. See "Audits".
    */
   | { readonly kind: 'log-differs'; readonly index: Index; readonly othersHaveCommands: boolean }
   /**
