@@ -3,7 +3,8 @@ import { RecordPage } from '../../collections/src/kinds/map/logic/record-page.ts
 import { unstorageDriver } from '../src/unstorage.ts'
 import { onService } from './service.ts'
 
-it('listing a folder reads only its keys', () =>
+it(
+  'listing a folder reads only its keys',
   onService({ replicas: 1 }, async ({ nodes: [node] }) => {
     const driver = unstorageDriver(node.database('app'))
     const menus = ['menüs:', 'menüs:a', 'menüs:東京']
@@ -13,4 +14,5 @@ it('listing a folder reads only its keys', () =>
     expect(await driver.getKeys('menüs:')).toEqual(menus)
     expect(reads.mock.calls.length).toBeLessThan(100)
     expect(await driver.getKeys('')).toHaveLength(1_004)
-  }))
+  }),
+)
