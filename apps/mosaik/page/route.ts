@@ -64,12 +64,12 @@ export function useVisit(): Visit {
 /** Brings what a visit leads to into view, as soon as the page `isDrawn`. */
 export function useReveal(visit: Visit, isDrawn: boolean): void {
   useEffect(() => {
-    if (visit.card !== undefined) document.getElementById(visit.card)?.scrollIntoView()
     const aside = document.querySelector('aside')
-    if (visit.selection === undefined || aside === null) return
-    // A narrow page has the details at its top. A wide one has them in a side panel, which scrolls by itself.
-    const scroller = getComputedStyle(aside).display === 'contents' ? document.documentElement : aside
-    scroller.scrollTop = 0
+    if (aside === null) return
+    // A wide page has the details and the alerts in a side panel, which scrolls by itself. A narrow one has them at its top.
+    aside.scrollTop = 0
+    if (visit.selection !== undefined && getComputedStyle(aside).display === 'contents') scrollTo(0, 0)
+    if (visit.card !== undefined) document.getElementById(visit.card)?.scrollIntoView()
   }, [visit, isDrawn])
 }
 

@@ -11,7 +11,7 @@ import { reveal } from '../writes.tsx'
 export const FIRST_ROWS = 100
 const MORE_ROWS = 400
 
-/** The body of a table whose rows move. A browser takes the focus from an element that is moved, so this gives it back. */
+/** The body of a table whose rows move. A browser without `moveBefore` takes the focus from a moved row, so this gives it back. */
 export function MovingRows({ children }: { readonly children: ComponentChildren }): VNode {
   const body = useRef<HTMLTableSectionElement>(null)
   const focused = document.activeElement

@@ -108,10 +108,11 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       expect([await editor().inputValue(), await hasFocus(editor())]).toEqual(['my draft', true])
     })
 
-    it('keeps the focus when its row overtakes others', async () => {
+    it('keeps the focus when its row overtakes others, in a browser without moveBefore', async () => {
       const queue = db.writer(definePriorityQueue('overtaking'))
       await queue.extend([1, 2, 3, 4, 5].map((n) => [n, `k${n}`, 'v']))
       await show('overtaking')
+      await page.evaluate(() => delete Element.prototype.moveBefore)
       await button('1').click()
       await editor().fill('my draft')
       await queue.updatePriority('k1', 9)
@@ -369,6 +370,14 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       await button('completed 1').click()
       await page.reload()
       await expect.poll(firstCells).toEqual(['one'])
+    })
+
+    it('shows the alerts when details are closed that were scrolled', async () => {
+      await mapOf('scrolled', Array.from({ length: 100 }, (_, i) => [`k${i}`, i])) // prettier-ignore
+      await page.setViewportSize({ width: 1_280, height: 300 })
+      await button('k99').scrollIntoViewIfNeeded()
+      await page.keyboard.press('Escape')
+      await expect.poll(() => isInView('.notices')).toBe(true)
     })
 
     it('says that a malformed address leads nowhere', async () => {

@@ -18,7 +18,9 @@ const EVERY_MS = 2_000
 const trends = createTrends()
 const now = Date.now()
 for (let i = SAMPLES; i >= 0; i--) trends.add(marketAt(now - i * EVERY_MS, 1 + 0.1 * Math.sin(i / 3) * Math.cos(i / 7)))
-const view = overviewHandlers({ network: 'market', canWrite: false, overview: createWatch(marketAt(now)), trends, clock: systemClock })
+// The clock stands still, so that the overview does not count as old.
+const clock = { ...systemClock, now: () => now }
+const view = overviewHandlers({ network: 'market', canWrite: false, overview: createWatch(marketAt(now)), trends, clock })
 await using ui = await serveUi({ host: '127.0.0.1', port: 0, canWrite: false, script: pageScript(), handlers: { ...view, writes: {} } })
 await using browser = await launch()
 const page = await browser.newPage({ viewport: { width: 1280, height: 640 } })
