@@ -70,6 +70,12 @@ test("this set's schema converts the elements of a larger operand too", () => {
   expect(setOf([' a']).isDisjointFrom(setOf(['a', 'b'], z.string().trim()))).toBe(true)
 })
 
+test('a larger operand whose `has` converts its argument counts by its keys', () => {
+  const numbers = new Set([1, 2, 3])
+  const other = { size: 3, keys: () => numbers.keys(), has: (value) => numbers.has(Number(value)) }
+  expect([setOf(['1']).intersection(other), setOf(['1']).isSubsetOf(other)]).toEqual([new Set(), false])
+})
+
 test.each([
   ['a Set of JavaScript', undefined, (values) => new Set(values)],
   ['a replicated Set', undefined, setOf],

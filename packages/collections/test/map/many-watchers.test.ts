@@ -34,3 +34,27 @@ it('a watcher that starts after the last one has left gets its events', async ()
     await watch.return()
   }
 })
+
+it('watchers wake in the order in which they have started', async () => {
+  await using world = new CollectionWorld('order of watchers')
+  const map = await alone(world)
+  const woken = []
+  for (const prefix of ['b1', '', 'b']) {
+    const watch = map.watch({ prefix })
+    await world.run(watch.next())
+    void watch.next().then(() => woken.push(prefix))
+  }
+  await world.run(map.set('b1', 1))
+  await world.pass(10)
+  expect(woken).toEqual(['b1', '', 'b'])
+})
+
+it('a watcher takes a signal of null for none', async () => {
+  await using world = new CollectionWorld('no signal')
+  const map = await alone(world)
+  const events = collected(map.watch({ signal: null }))
+  await world.pass(10)
+  await world.run(map.set('a', 1))
+  await world.pass(10)
+  expect(events.map(brief)).toEqual(['reset', 'write a:->1'])
+})

@@ -12,13 +12,13 @@ const sharedOf = new WeakMap<AbortSignal, Shared>()
 
 /** Calls `listener` once when `signal` aborts, unless it has aborted already. `listener` must not throw. */
 export function watchAbort(signal: AbortSignal | undefined, listener: () => void): void {
-  if (signal === undefined || signal.aborted) return
+  if (!signal || signal.aborted) return
   const { listeners } = sharedOf.get(signal) ?? share(signal)
   listeners.add(listener)
 }
 
 export function unwatchAbort(signal: AbortSignal | undefined, listener: () => void): void {
-  if (signal === undefined) return
+  if (!signal) return
   const shared = sharedOf.get(signal)
   if (shared?.listeners.delete(listener) !== true || shared.listeners.size > 0) return
   sharedOf.delete(signal)

@@ -17,7 +17,7 @@ export function millisecondsOfDate(value: object): number | undefined {
 }
 
 /** The prototype of this realm's Dates. */
-export const DATE_PROTOTYPE: object = Moment.prototype
+export const DATE_PROTOTYPE: { getTime(): number } = Moment.prototype
 
 /** Returns the Date that is nearest to `seconds` since the epoch. It is invalid if no Date is that early or late. */
 export function nearestDate(seconds: number): Date {

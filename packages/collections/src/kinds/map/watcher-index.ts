@@ -31,6 +31,9 @@ export class WatcherIndex<K, V> implements HistoryListener<Stored<V>> {
   readonly #watchers = new IntervalTree<RangeWatcher<V>>()
   /** The watchers whose range has changed since the last wakeup. */
   readonly #due = new Set<RangeWatcher<V>>()
+  /** Watchers wake in the order in which they were added. */
+  readonly #ranks = new WeakMap<RangeWatcher<V>, number>()
+  #added = 0
   /** Defined while there are watchers. */
   #following: AbortController | undefined
 
@@ -40,6 +43,7 @@ export class WatcherIndex<K, V> implements HistoryListener<Stored<V>> {
 
   add(watcher: RangeWatcher<V>, interval: KeyInterval): void {
     this.#watchers.add(watcher, interval)
+    this.#ranks.set(watcher, this.#added++)
     this.#following ??= withoutContext(() => this.#follow())
   }
 
@@ -88,7 +92,12 @@ export class WatcherIndex<K, V> implements HistoryListener<Stored<V>> {
 
   #wake(): void {
     const concernsAll = this.hasEnded || this.#replica.unreadable !== undefined
-    for (const watcher of concernsAll ? this.#watchers.items() : this.#due) watcher.wake()
+    for (const watcher of concernsAll ? this.#watchers.items() : this.#dueInOrder()) watcher.wake()
     if (this.#due.size > 0) this.#due.clear()
+  }
+
+  #dueInOrder(): Iterable<RangeWatcher<V>> {
+    const rankOf = (watcher: RangeWatcher<V>): number => this.#ranks.get(watcher) as number
+    return this.#due.size < 2 ? this.#due : [...this.#due].toSorted((a, b) => rankOf(a) - rankOf(b))
   }
 }

@@ -175,7 +175,7 @@ export class SetState<T> implements ReadonlySet<T> {
 
   /**
    * Returns a test of whether `other` has an element of this set, if `other` is the larger one and need not be read for that. It must be
-   * read if this set's type may convert its elements, or if it may compare objects by identity.
+   * read if either side may convert its elements, or if it may compare objects by identity.
    */
   #lookupIn(other: ReadonlySetLike<unknown>): ((text: string) => boolean) | undefined {
     const { schema, hasCodec } = this.#element.typing
@@ -185,6 +185,7 @@ export class SetState<T> implements ReadonlySet<T> {
       const isSameSchema = schema === undefined ? theirs.schema === undefined : theirs.schema?.equals(schema) === true
       return isSameSchema && !theirs.hasCodec ? (text) => other.tree.has(text) : undefined
     }
+    if (!(other instanceof Set || other instanceof Map)) return undefined
     if (schema !== undefined || this.tree.keys().some((text) => isObject(keyOfText(text)))) return undefined
     return (text) => other.has(keyOfText(text))
   }
