@@ -11,6 +11,7 @@ import { LoginForm } from './lock.tsx'
 import { conduitsOf } from './map/conduits.ts'
 import { NetworkMap } from './map/map.tsx'
 import type { Focus } from './map/map.tsx'
+import { noticesOf } from './notices.ts'
 import { Now } from './now.tsx'
 import { displayName } from './parts.tsx'
 import { HOME, useReveal, useSearch, useVisit } from './route.ts'
@@ -81,7 +82,9 @@ export function App(): VNode {
   )
 }
 
-function titleOf({ notices, network }: PageState, isOld: boolean): string {
+function titleOf(page: PageState, isOld: boolean): string {
+  const { network } = page
+  const notices = noticesOf(page)
   if (isOld) return `(old data) ${network} · mosaik`
   return `${notices.length > 0 ? `(${notices.length}) ` : ''}${network} · mosaik`
 }

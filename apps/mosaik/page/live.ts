@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
+import type { WriteAnswer } from '../src/ui/types.ts'
 
 /**
  * The state of the connection to `mosaik ui`.
@@ -145,12 +146,16 @@ export class RequestError extends Error {
 export const NO_ANSWER = 'no answer'
 
 /** Posts JSON. Rejects with a `RequestError`. */
-export async function post(path: string, body: unknown): Promise<void> {
+export async function post(path: string, body: unknown): Promise<WriteAnswer> {
   const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
   const answer = await fetch(path, { ...request, signal: AbortSignal.timeout(ANSWER_MS) })
-    .then(async (response) => ({ ...((await response.json()) as Partial<Pick<RequestError, 'message' | 'code'>>), isOk: response.ok }))
-    .catch(() => ({ message: 'mosaik ui does not answer', code: NO_ANSWER, isOk: false }))
+    .then(async (response) => ({
+      ...((await response.json()) as WriteAnswer & Partial<Pick<RequestError, 'message' | 'code'>>),
+      isOk: response.ok,
+    }))
+    .catch(() => ({ message: 'mosaik ui does not answer', code: NO_ANSWER, isOk: false as const }))
   if (!answer.isOk) throw new RequestError(answer.message ?? 'the request was refused', answer.code)
+  return answer
 }
 
 /** Returns `text` once it has not changed for `ms` milliseconds. */

@@ -2,12 +2,15 @@
 import { render } from 'preact'
 import { App } from './app.tsx'
 import { post } from './live.ts'
+import { ignoreSecondClick } from './writes.tsx'
 import chart from 'uplot/dist/uPlot.min.css'
 import styles from './style.css'
 
 const sheet = new CSSStyleSheet()
 sheet.replaceSync(`${chart}\n${styles}`)
 document.adoptedStyleSheets = [sheet]
+
+addEventListener('click', ignoreSecondClick, { capture: true })
 
 // The URL that `mosaik ui` prints contains the token. It is removed from the address bar and exchanged for a cookie.
 const [, token] = /^#token=(.+)$/.exec(location.hash) ?? []

@@ -2,6 +2,7 @@ import type { VNode } from 'preact'
 import type { PageState } from '../src/ui/types.ts'
 import { formatDuration } from '../src/terminal/units.ts'
 import { isDown } from './health.ts'
+import { noticesOf } from './notices.ts'
 import { Rates } from './rates.tsx'
 import { DetailsLink } from './parts.tsx'
 import { TimelineList } from './timeline.tsx'
@@ -38,8 +39,9 @@ export function Now({ page, isOld }: NowProps): VNode {
   )
 }
 
-function Notices({ page: { notices, nodes }, isOld }: NowProps): VNode {
-  const isDeserted = nodes.every(isDown)
+function Notices({ page, isOld }: NowProps): VNode {
+  const notices = noticesOf(page)
+  const isDeserted = page.nodes.every(isDown)
   return (
     <section class="card notices" aria-live="polite">
       <h2>Needs attention</h2>

@@ -1,13 +1,18 @@
 /** Sends the page's writes, and keeps each in view until its outcome is known, whatever the user closes meanwhile. */
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { NO_ANSWER, post, type RequestError } from './live.ts'
+import { NO_ANSWER, post, RequestError } from './live.ts'
 
 export interface WriteRequest {
   readonly path: string
   readonly body: object
   /** What the write does, such as `Saving ETH in prices`. */
   readonly title: string
+  /**
+   * Whether an equal request after a lost answer means the same write, which then runs only once. That holds for an
+   * editor's draft. It does not hold for a button that can be used again, such as "Retry all".
+   */
+  readonly isDraft?: boolean
 }
 
 export interface Writer {
@@ -41,6 +46,13 @@ function list(id: string, write: ListedWrite | undefined): void {
   changes.dispatchEvent(new Event('change'))
 }
 
+/** Keeps the second click of a double click from pressing a button, because the first may have moved another one under the pointer. */
+export function ignoreSecondClick(event: MouseEvent): void {
+  if (event.detail <= 1 || !(event.target instanceof Element) || event.target.closest('button') === null) return
+  event.preventDefault()
+  event.stopPropagation()
+}
+
 /** Returns false for the time of a double click after the component has appeared, or `trigger` has changed. */
 export function useArmed(trigger?: unknown): boolean {
   const [armed, setArmed] = useState<{ readonly trigger: unknown }>()
@@ -62,25 +74,25 @@ export function useWriter(): Writer {
     },
     [],
   )
-  const run = async ({ path, body, title }: WriteRequest, onDone?: () => void): Promise<void> => {
+  const run = async ({ path, body, title, isDraft = false }: WriteRequest, onDone?: () => void): Promise<void> => {
     const json = JSON.stringify([path, body])
     // The server runs each id once, so it is safe to repeat a request whose answer was lost.
     const id = own.unanswered.json === json ? own.unanswered.id : crypto.getRandomValues(new Uint32Array(4)).join('-')
     list(id, { state: 'pending', text: `${title} is under way, and cannot be cancelled.` })
-    const error = await post(path, { ...body, request: id }).catch((cause: RequestError) => cause)
-    own.unanswered = { json: error?.code === NO_ANSWER ? json : '', id }
+    const answer = await post(path, { ...body, request: id }).catch((cause: RequestError) => cause)
+    own.unanswered = { json: isDraft && answer instanceof RequestError && answer.code === NO_ANSWER ? json : '', id }
     own.isPending = false
     setPending(false)
-    if (error === undefined) {
-      list(id, { state: 'done', text: `${title}: done.` })
+    if (!(answer instanceof RequestError)) {
+      list(id, { state: 'done', text: `${title}: ${answer.summary ?? 'done'}.` })
       setTimeout(() => list(id, undefined), DONE_MS)
       if (own.isShown) onDone?.()
       return
     }
-    const isUnknown = error.code === NO_ANSWER || error.code === 'ERR_UNKNOWN'
+    const isUnknown = answer.code === NO_ANSWER || answer.code === 'ERR_UNKNOWN'
     const text = isUnknown
-      ? `${error.message}. The write may have happened, or may still happen; check before you repeat it.`
-      : error.message
+      ? `${answer.message}. The write may have happened, or may still happen; check before you repeat it.`
+      : answer.message
     setProblem(text)
     list(id, isUnknown || !own.isShown ? { state: 'failed', text: `${title}: ${text}` } : undefined)
   }

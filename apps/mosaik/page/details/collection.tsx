@@ -1,8 +1,7 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { activityOf, displacedLines, queueFacts, shapeOf } from '../../src/monitor/collections.ts'
-import type { CollectionState } from '../../src/monitor/index.ts'
-import type { PageState } from '../../src/ui/types.ts'
+import type { PageCollection, PageState } from '../../src/ui/types.ts'
 import { formatCount, formatDate, plural } from '../../src/terminal/units.ts'
 import { DetailsLink, displayName, HealthLabel, versionedName } from '../parts.tsx'
 import { usageFacts } from '../usage.tsx'
@@ -18,7 +17,7 @@ const LARGE = 100_000
 const FIRST_STATES = ['failed', 'active', 'waiting', 'delayed', 'completed'] as const
 
 interface CollectionProps {
-  readonly collection: CollectionState
+  readonly collection: PageCollection
   readonly page: PageState
 }
 
@@ -80,8 +79,8 @@ function Contents({ collection, page }: CollectionProps): VNode {
         It has {definition.hasSecret ? 'a secret: read it with --collection-secret on the command line' : 'members with tickets only'}.
       </p>
     )
-  if (locks !== undefined) return <LockTable locks={locks} page={page} />
-  if (topic !== undefined) return <CursorTable topic={topic} page={page} />
+  if (locks !== undefined) return <LockTable locks={locks} command={target.command} page={page} />
+  if (topic !== undefined) return <CursorTable topic={topic} command={target.command} page={page} />
   if (!isWanted)
     return (
       <p class="empty">

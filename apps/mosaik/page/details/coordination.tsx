@@ -7,6 +7,12 @@ import { DetailsLink } from '../parts.tsx'
 
 type Details = NonNullable<CollectionState['details']>
 
+interface TableProps {
+  /** The command that lists all rows. */
+  readonly command: string
+  readonly page: PageState
+}
+
 export function NodeLink({ page, peer }: { readonly page: PageState; readonly peer: string }): VNode {
   const node = page.nodes.find(({ peerId }) => peerId === peer)
   if (node === undefined) return <span title={peer}>…{peer.slice(-6)}</span>
@@ -17,7 +23,7 @@ export function NodeLink({ page, peer }: { readonly page: PageState; readonly pe
   )
 }
 
-export function LockTable({ locks, page }: { readonly locks: NonNullable<Details['locks']>; readonly page: PageState }): VNode {
+export function LockTable({ locks, command, page }: TableProps & { readonly locks: NonNullable<Details['locks']> }): VNode {
   const { holding, waiting, requests } = locks
   if (holding + waiting === 0) return <p class="empty">No lock is held.</p>
   return (
@@ -48,12 +54,12 @@ export function LockTable({ locks, page }: { readonly locks: NonNullable<Details
           </tbody>
         </table>
       )}
-      <Omitted count={holding + waiting - requests.length} command="mosaik locks NAME ls" />
+      <Omitted count={holding + waiting - requests.length} command={command} />
     </>
   )
 }
 
-export function CursorTable({ topic, page }: { readonly topic: NonNullable<Details['topic']>; readonly page: PageState }): VNode {
+export function CursorTable({ topic, command, page }: TableProps & { readonly topic: NonNullable<Details['topic']> }): VNode {
   const { cursorCount, cursors } = topic
   if (cursorCount === 0) return <p class="empty">It has no cursors.</p>
   return (
@@ -84,7 +90,7 @@ export function CursorTable({ topic, page }: { readonly topic: NonNullable<Detai
           </tbody>
         </table>
       )}
-      <Omitted count={cursorCount - cursors.length} command="mosaik topic NAME cursors" />
+      <Omitted count={cursorCount - cursors.length} command={command} />
     </>
   )
 }

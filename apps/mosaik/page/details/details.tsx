@@ -1,8 +1,7 @@
 import type { VNode } from 'preact'
 import { useRef } from 'preact/hooks'
 import { referenceOf } from '../../src/monitor/collections.ts'
-import type { CollectionState } from '../../src/monitor/index.ts'
-import type { PageState } from '../../src/ui/types.ts'
+import type { PageCollection, PageState } from '../../src/ui/types.ts'
 import type { Selection } from '../route.ts'
 import { CollectionDetails } from './collection.tsx'
 import { FunctionDetails } from './function.tsx'
@@ -40,7 +39,7 @@ export function DetailsPanel({ page, selection: { kind, id } }: DetailsProps): V
 
 /** Keeps the panel of a collection, and any draft in it, while no node reports the collection. */
 function KeptCollection({ id, page }: Pick<DetailsProps, 'page'> & Pick<Selection, 'id'>): VNode {
-  const last = useRef<CollectionState | undefined>(undefined)
+  const last = useRef<PageCollection | undefined>(undefined)
   const reported = page.collections.find((each) => referenceOf(each) === id)
   last.current = reported ?? last.current
   if (last.current === undefined) return <Gone kind="collection" />

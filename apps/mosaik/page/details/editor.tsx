@@ -59,7 +59,7 @@ export function Editor({ target: { group, kind, name, command }, opened, onDone 
   const write = (title: string, put?: EntryFields): void => {
     // The server could mistake an equal item at the same index for this one.
     if (kind === 'vec' && opened?.current === null) refuse('somebody has changed the list meanwhile; nothing was written')
-    else send({ path: 'api/edit', body: { group, old: old === undefined ? [] : [old], put }, title }, onDone)
+    else send({ path: 'api/edit', body: { group, old: old === undefined ? [] : [old], put }, title, isDraft: true }, onDone)
   }
   const save = (event: SubmitEvent): void => {
     event.preventDefault()

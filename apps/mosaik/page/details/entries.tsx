@@ -40,7 +40,7 @@ interface LiveEntries {
 function useEntries({ group, kind }: Target, find: string, limit: number): LiveEntries {
   const [key, setKey] = useParam('open')
   const own = useRef<{ opened: OpenedEntry | undefined; opening: number }>({ opened: undefined, opening: 0 }).current
-  const isLookedUp = hasKeys(kind) && key !== '' && key.length <= MAX_PARAM
+  const isLookedUp = (hasKeys(kind) || kind === 'vec') && key !== '' && key.length <= MAX_PARAM
   const query = new URLSearchParams({ group, find, limit: String(limit), ...(isLookedUp && { open: key }) })
   const live = useLive<Seen, Rows>(`api/rows?${query}`, 'rows', { merge: (before, rows) => seenAfter(kind, before, rows) })
   const { value, contact } = live

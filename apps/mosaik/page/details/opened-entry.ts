@@ -54,18 +54,39 @@ function followItem(before: OpenedEntry, among: Rows): OpenedEntry {
 
 function indexAfter({ key, original: [, value], among }: OpenedEntry, rows: Rows): number | undefined {
   const index = Number(key)
+  if (rows.version === among.version) return index
   const old = itemsOf(among)
   const now = itemsOf(rows)
-  if (rows.version === among.version) return index
-  if (old.get(index) !== value) return undefined
-  if (old.entries().every(([at, each]) => at > index || now.get(at) === each)) return index
-  const placesIn = (items: typeof old): readonly number[] => [...items.keys()].filter((at) => items.get(at) === value)
-  const [moved, ...others] = placesIn(now)
-  if (moved === undefined || others.length > 0 || placesIn(old).length > 1) return undefined
-  const keepsNeighbour = [-1, 1].some((step) => old.get(index + step) === now.get(moved + step))
+  if (old.values.get(index) !== value) return undefined
+  if (hasStayed(index, old, now)) return index
+  const [moved, ...others] = placesOf(value, now)
+  if (moved === undefined || others.length > 0 || placesOf(value, old).length > 1) return undefined
+  const keepsNeighbour = [-1, 1].some((step) => old.values.get(index + step) === now.values.get(moved + step))
   return moved === index || keepsNeighbour ? moved : undefined
 }
 
-function itemsOf({ rows }: Rows): ReadonlyMap<number, string | undefined> {
-  return new Map(rows.map(([index, value]) => [Number(index), value]))
+/** Whether the item, the items before it and those that equal it are all in their places, as far as the rows show. */
+function hasStayed(index: number, old: Items, now: Items): boolean {
+  const value = old.values.get(index)
+  const isKnown = (at: number): boolean => now.values.has(at) || at >= now.length
+  const witnesses = old.values.entries().filter(([at, each]) => isKnown(at) && (at < index || each === value))
+  if (!isKnown(index) || witnesses.some(([at, each]) => now.values.get(at) !== each)) return false
+  // If a run of equal items has grown or shrunk, nothing tells at which end.
+  let end = index
+  while (old.values.get(end) === value) end++
+  return isKnown(end) ? now.values.get(end) !== value : now.length === old.length
+}
+
+/** The items of a list that the page knows, by their index. */
+interface Items {
+  readonly values: ReadonlyMap<number, string | undefined>
+  readonly length: number
+}
+
+function itemsOf({ rows, found, list: { length, around } = { length: found, around: [] } }: Rows): Items {
+  return { values: new Map([...around, ...rows].map(([index, value]) => [Number(index), value])), length }
+}
+
+function placesOf(value: string | undefined, { values }: Items): readonly number[] {
+  return [...values.keys()].filter((at) => values.get(at) === value)
 }

@@ -14,7 +14,7 @@ function append(before: readonly string[] | undefined, item: unknown): readonly 
 /**
  * Shows the next ten items of a stream on request. The server becomes an additional consumer until they have arrived.
  */
-export function Peek({ id, name }: { readonly id: string; readonly name: string }): VNode {
+export function Peek({ id, command }: { readonly id: string; readonly command: string }): VNode {
   const [round, setRound] = useState(0)
   const {
     value: items = [],
@@ -38,7 +38,7 @@ export function Peek({ id, name }: { readonly id: string; readonly name: string 
           <li key={i}>
             <details>
               <summary>{inlineText(json)}</summary>
-              <Value json={json} command={`mosaik sub ${name}`} />
+              <Value json={json} command={command} />
             </details>
           </li>
         ))}

@@ -63,7 +63,7 @@ export function StreamDetails({ stream, page }: { readonly stream: PageStream; r
         </tbody>
       </table>
       {edges.length === 0 && <p class="empty">{hasProducers ? 'No consumers.' : 'No producers.'}</p>}
-      {name !== undefined && hasProducers && <Peek id={id} name={name} />}
+      {name !== undefined && hasProducers && <Peek id={id} command={stream.command} />}
       {edges.length > MOST && <p class="empty">{edges.length - MOST} more, with less traffic.</p>}
     </Sheet>
   )

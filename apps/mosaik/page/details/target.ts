@@ -1,5 +1,5 @@
-import type { CollectionState } from '../../src/monitor/index.ts'
 import { referenceOf } from '../../src/monitor/collections.ts'
+import type { PageCollection } from '../../src/ui/types.ts'
 import { displayName } from '../parts.tsx'
 
 /** The collection that a panel reads and writes. */
@@ -12,18 +12,7 @@ export interface Target {
   readonly command: string
 }
 
-const COMMANDS: Readonly<Record<string, readonly [name: string, action: string]>> = {
-  map: ['map', 'get KEY'],
-  vec: ['vec', 'get INDEX'],
-  set: ['set', 'ls'],
-  'priority-queue': ['queue', 'get KEY'],
-  'work-queue': ['jobs', 'get ID'],
-}
-
-export function targetOf(collection: CollectionState): Target {
-  const { kind, database } = collection
-  const name = displayName(collection)
-  const [command, action] = COMMANDS[kind] ?? [kind, 'get']
-  const place = database === undefined ? '' : ` --database ${displayName(database)}`
-  return { group: referenceOf(collection), kind, name, command: `mosaik ${command} ${name} ${action}${place}` }
+export function targetOf(collection: PageCollection): Target {
+  const { kind, command } = collection
+  return { group: referenceOf(collection), kind, name: displayName(collection), command }
 }

@@ -3,10 +3,11 @@ import { type JobInfo, MosaikError, type WorkQueueWriter } from '@mosaik/node'
 import { toJson } from '../data/values.ts'
 import { invalidOption } from '../errors.ts'
 import { JOB_STATE_ORDER } from '../monitor/collections.ts'
+import { plural } from '../terminal/units.ts'
 import type { CachedCollection } from './collection-cache.ts'
 import { truncated } from './display.ts'
 import { queryOf } from './rows.ts'
-import type { JobEdit, JobRow, JobRows, QueueEdit } from './types.ts'
+import type { JobEdit, JobRow, JobRows, QueueEdit, WriteAnswer } from './types.ts'
 
 type Queue = WorkQueueWriter<unknown, unknown>
 type Job = JobInfo<unknown, unknown>
@@ -90,19 +91,21 @@ export function queueChangeIn(body: unknown): QueueEdit {
   )
 }
 
-/** Changes a whole queue. Rejects with `ERR_SUPERSEDED` if a job in `only` has changed, and then removes none. */
-export async function changeQueue(queue: Queue, { action, state, only }: QueueEdit): Promise<void> {
-  if (action !== 'removeAll') await queue[action]()
-  else if (only === undefined) await queue.removeAll({ state })
-  else await removeNamed(queue, state, only)
+/** Changes a whole queue. A removal skips the jobs in `only` that have changed, as compared one round trip before the write. */
+export async function changeQueue(queue: Queue, { action, state, only }: QueueEdit): Promise<WriteAnswer> {
+  if (action !== 'removeAll') {
+    await queue[action]()
+    return {}
+  }
+  const removed = only === undefined ? (await queue.removeAll({ state })).result : await removeNamed(queue, state, only)
+  const skipped = only === undefined ? 0 : only.length - removed
+  const others = skipped === 0 ? '' : `, and skipped ${plural(skipped, 'job')} that had changed meanwhile`
+  return { summary: `removed ${plural(removed, 'job')}${others}` }
 }
 
-async function removeNamed(queue: Queue, state: QueueEdit['state'], jobs: NonNullable<QueueEdit['only']>): Promise<void> {
+async function removeNamed(queue: Queue, state: QueueEdit['state'], jobs: NonNullable<QueueEdit['only']>): Promise<number> {
   await queue.when.current()
-  const remaining = jobs.filter(({ id }) => queue.get(id) !== undefined)
-  for (const job of remaining) {
-    const change = changeSince(queue, { ...job, state })
-    if (change !== undefined) throw new MosaikError('ERR_SUPERSEDED', `the job ${JSON.stringify(job.id)} ${change}; nothing was removed`)
-  }
-  await Promise.all(remaining.map(({ id }) => queue.remove(id)))
+  const unchanged = jobs.filter((job) => changeSince(queue, { ...job, state }) === undefined)
+  const writes = await Promise.all(unchanged.map(({ id }) => queue.remove(id)))
+  return writes.filter(({ result }) => result).length
 }

@@ -3,6 +3,7 @@ import { unreportedCount } from '../monitor/collections.ts'
 import { type CallEdge, type FunctionState, functionTitle, isFailing, isInTrouble } from '../monitor/index.ts'
 import type { GroupState, Overview, StreamEdge } from '../monitor/index.ts'
 import { unopenedGroups } from '../monitor/stores.ts'
+import { collectionCommand, streamCommand } from './suggested-commands.ts'
 import type { Trends } from './trends.ts'
 import type { PageFunction, PageState } from './types.ts'
 
@@ -32,6 +33,7 @@ export function pageStateOf(overview: Overview, { network, canWrite, now, trends
     ...stream,
     edges: least < 0 ? stream.edges : stream.edges.filter((edge) => weightOf(edge) > least),
     trend: trends.recent(stream.id),
+    command: streamCommand(stream, network),
   }))
   const kept = streams.reduce((sum, stream) => sum + stream.edges.length, 0)
   const functions = pageFunctions(overview.functions, trends)
@@ -46,7 +48,7 @@ export function pageStateOf(overview: Overview, { network, canWrite, now, trends
     groups: [...groups, ...unopenedGroups(overview)],
     streams,
     functions,
-    collections,
+    collections: collections.map((each) => ({ ...each, command: collectionCommand(each, network) })),
     // A database counts only the collections that were written, but the page also lists those that are merely open.
     databases: databases.map((each) => ({
       ...each,

@@ -91,7 +91,7 @@ export function networkHandlers({ network, overview, cache }: NetworkSource): Pi
       async queue(body) {
         const change = queueChangeIn(body)
         using lent = await cache.acquire(change.group)
-        await changeQueue(queueOf(lent.collection), change)
+        return await changeQueue(queueOf(lent.collection), change)
       },
       async job(body) {
         const change = jobChangeIn(body)

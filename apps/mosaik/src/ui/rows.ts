@@ -1,6 +1,7 @@
 import type { CollectionEntry } from '@mosaik/collections/internal'
 import type { Clock, WaitOptions } from '@mosaik/core'
 import { sleep } from '@mosaik/core'
+import type { VecWriter } from '@mosaik/node'
 import type { Queue } from '../data/collections/kinds.ts'
 import { parseJson, toJson } from '../data/values.ts'
 import { hasKeys, keyPlaceIn, MAX_ROWS, truncated } from './display.ts'
@@ -13,7 +14,7 @@ export interface RowQuery {
   /** The search as the user has typed it. A blank one matches all entries. */
   readonly search: string
   readonly limit: number
-  /** The key of the entry that the window has open, as JSON. */
+  /** The key or index of the entry that the window has open, as JSON. */
   readonly opened: string | undefined
 }
 
@@ -26,6 +27,8 @@ const PAUSE_FACTOR = 4
 /** Time after which a scan yields to the event loop, ms. */
 const SLICE_MS = 8
 const ENTRIES_PER_CLOCK_CHECK = 64
+/** Number of items on each side of an open list item that the page gets, so that it can follow an item that is not listed. */
+const AROUND = 50
 
 export function queryOf(params: URLSearchParams): RowQuery {
   const limit = Number(params.get('limit') ?? 100)
@@ -46,7 +49,8 @@ export function followRows(
   return followChanges(open.handle, clock, waiting, async () => {
     const { version, isOnline } = open.handle
     const opened = query.opened === undefined ? undefined : rowWith(open, query.opened)
-    return { ...(await find(open, query, clock, waiting)), opened, version: version.index, isOnline }
+    const list = open.kind === 'vec' && { list: listAround(open, Number(query.opened)) }
+    return { ...(await find(open, query, clock, waiting)), ...list, opened, version: version.index, isOnline }
   })
 }
 
@@ -113,6 +117,13 @@ function rowWith({ kind, handle, adapter }: OpenCollection, json: string): Rows[
   if (!keyed.has(key)) return null
   if (kind === 'set') return rowOf(adapter.fields, { value: key })
   return rowOf(adapter.fields, { key, value: keyed.get(key), ...(kind === 'priority-queue' && { priority: keyed.priorityOf(key) }) })
+}
+
+function listAround({ handle, adapter }: OpenCollection, opened: number): NonNullable<Rows['list']> {
+  const vec = handle as VecWriter<unknown>
+  const near = Number.isSafeInteger(opened) ? Array.from({ length: 2 * AROUND + 1 }, (_, i) => opened - AROUND + i) : []
+  const present = near.filter((index) => index >= 0 && index < vec.length)
+  return { length: vec.length, around: present.map((index) => rowOf(adapter.fields, { index, value: vec.get(index) })) }
 }
 
 function sizeOf(handle: object): number | undefined {

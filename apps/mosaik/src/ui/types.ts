@@ -32,7 +32,7 @@ export interface PageState {
   readonly groups: readonly GroupState[]
   readonly streams: readonly PageStream[]
   readonly functions: readonly PageFunction[]
-  readonly collections: readonly CollectionState[]
+  readonly collections: readonly PageCollection[]
   readonly databases: readonly CollectionState[]
   readonly clients: readonly ClientState[]
   readonly warnings: readonly NodeWarning[]
@@ -53,7 +53,14 @@ export interface PageState {
  */
 export type PageNode = Omit<NodeState, 'report'>
 
+export interface PageCollection extends CollectionState {
+  /** The shell command that prints what the page shows only in part. */
+  readonly command: string
+}
+
 export interface PageStream extends StreamState {
+  /** The shell command that prints the items. */
+  readonly command: string
   /** Recent items per second, the oldest first. */
   readonly trend: readonly number[]
 }
@@ -89,6 +96,8 @@ export interface Rows {
   readonly found: number
   /** The row whose key the window has asked for, whether or not it is in `rows`. Null if there is no such entry. */
   readonly opened: readonly string[] | null | undefined
+  /** For a Vec: its length, and the rows around the index that the window has asked for, whether or not they are in `rows`. */
+  readonly list?: { readonly length: number; readonly around: Rows['rows'] }
   readonly version: number
   /** Whether the collection is online. If not, the rows are the last known state. */
   readonly isOnline: boolean
@@ -109,6 +118,12 @@ export interface JobRows {
   readonly isPaused: boolean
   /** Whether the queue is online. If not, the jobs are the last known state. */
   readonly isOnline: boolean
+}
+
+/** The answer to a write that has succeeded. */
+export interface WriteAnswer {
+  /** What the write has done, if its request leaves that open. */
+  readonly summary?: string
 }
 
 /** The page's request to retry or remove a job. */

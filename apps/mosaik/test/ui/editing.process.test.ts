@@ -140,6 +140,25 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       expect([...list]).toEqual(['again', 'front', 'a', 'mine', 'same', 'same'])
     })
 
+    it('follows a list item that is no longer listed', async () => {
+      const list = db.writer(defineVec('unlisted'))
+      await list.extend(Array.from({ length: 200 }, (_, i) => `item${i}`))
+      await show('unlisted')
+      await search('item150')
+      await expect.poll(firstCells).toEqual(['150'])
+      await button('150').click()
+      await editor().fill('mine')
+      await search('')
+      await page.getByText('Show more of 200').waitFor()
+      await list.pushBack('last')
+      await page.getByText('Show more of 201').waitFor()
+      await list.pushFront('first')
+      await page.getByText('Show more of 202').waitFor()
+      await save()
+      await list.when.current()
+      expect([150, 151, 152].map((index) => list.get(index))).toEqual(['item149', 'mine', 'item151'])
+    })
+
     it('of a Cell stays when the value changes', async () => {
       const cell = db.writer(defineCell('mode'))
       await cell.write('opened')
@@ -232,8 +251,42 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
         'one',
         'two',
       ])
+      const answer = page.getByText('removed 2 jobs.').waitFor()
       await button('Yes, remove').click()
+      await answer
       await expect.poll(() => Array.from(queue.jobs(), ({ id }) => id)).toEqual(['late'])
+    })
+
+    it('is not started by the second click of a double click', async () => {
+      const map = await mapOf('seconds', [['a', 'kept']])
+      await button('a').click()
+      await editor().fill('half a draft')
+      const release = await holdWrites()
+      for (const name of ['Save', 'Remove']) {
+        await button(name).click({ trial: true })
+        await button(name).hover()
+        await page.mouse.down({ clickCount: 2 })
+        await page.mouse.up({ clickCount: 2 })
+        expect(await page.locator('.writes li').count()).toBe(0)
+      }
+      release()
+      await editor().fill('whole')
+      await save()
+      expect(await map.fetch('a')).toBe('whole')
+    })
+
+    it('on a whole queue is a new one after a lost answer', async () => {
+      const queue = await queueOf('losses', ['one'])
+      await show('losses')
+      await page.route('**/api/queue', (route) => route.fetch().then(() => route.abort()), { times: 1 })
+      await button('Pause').click()
+      await button('Dismiss').waitFor()
+      await button('Resume').waitFor()
+      await queue.resume()
+      await button('Pause').click()
+      await page.getByText('Pausing losses: done').waitFor()
+      await queue.when.current()
+      expect(queue.isPaused).toBe(true)
     })
 
     it('cannot be confirmed, or started, in the moment in which its button appears', async () => {
@@ -389,7 +442,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       await db.writer(defineVec('long')).extend(['x'.repeat(20_000), 'short'])
       await show('long')
       await button('0').click()
-      expect(await page.locator('.opened code').textContent()).toBe('mosaik vec long get INDEX --database shop')
+      expect(await page.locator('.opened code').textContent()).toMatch(/^mosaik vec long get INDEX --database shop --network-id \S+$/)
       expect(await page.getByRole('checkbox').count()).toBe(0)
     })
 

@@ -24,16 +24,19 @@ it('does not change a job that has left the displayed state', () =>
     expect(mails.counts).toMatchObject({ completed: 1, failed: 1, waiting: 1 })
   }))
 
-it('removes none of the jobs that a confirmation has named if one has changed', () =>
+it('removes the jobs that a confirmation has named, skips those that have changed, and counts both', () =>
   simulate(async ({ node }) => {
     const mails = await mailsOn(await node('ann'))
-    await mails.add('to eve', { id: 'other' })
-    const only = jobRows(mails as never, new URLSearchParams('state=waiting')).jobs
-    await mails.remove('other')
-    await mails.add('later', { id: 'other', delay: '1h' })
-    const removal = queueChangeIn({ group: '', action: 'removeAll', state: 'waiting', only })
-    await expect(changeQueue(mails as never, removal)).rejects.toThrow('the job "other" is now delayed; nothing was removed')
-    expect(mails.counts).toMatchObject({ waiting: 1, delayed: 1 })
+    for (const id of ['delayed', 'replaced', 'gone']) await mails.add('to eve', { id })
+    const only = jobRows(mails as never, new URLSearchParams('state=waiting')).jobs.map((job) =>
+      job.id === 'replaced' ? { ...job, stamp: 'of an earlier job' } : job,
+    )
+    for (const id of ['delayed', 'gone']) await mails.remove(id)
+    await mails.add('later', { id: 'delayed', delay: '1h' })
+    const remove = (named) => changeQueue(mails as never, queueChangeIn({ group: '', action: 'removeAll', state: 'waiting', only: named }))
+    expect(await remove(only)).toEqual({ summary: 'removed 1 job, and skipped 3 jobs that had changed meanwhile' })
+    expect([mails.counts.waiting, mails.get('replaced')?.state, mails.get('delayed')?.state]).toEqual([1, 'waiting', 'delayed'])
+    expect(await remove(undefined)).toEqual({ summary: 'removed 1 job' })
   }))
 
 it('refuses other actions, and collections of another kind', () => {

@@ -1,5 +1,6 @@
 import { uniqueId } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
+import { noticesOf } from '../../page/notices.ts'
 import { listAlerts } from '../../src/monitor/alerts.ts'
 import { buildOverview } from '../../src/monitor/overview.ts'
 import type { ObservedNode } from '../../src/monitor/observed-node.ts'
@@ -21,6 +22,20 @@ function led(name: string, names: readonly string[], missing: readonly string[] 
 describe('what needs attention', () => {
   it('is nothing where all is well', () => {
     expect(notices(observedNode('a', { groups: [led('book', ['a', 'b', 'c'])] }), observedNode('b'), observedNode('c'))).toEqual([])
+  })
+
+  it('includes a node that hangs, and a stream without a running producer', () => {
+    const titles = (...nodes) =>
+      noticesOf(pageStateOf(look(...nodes), { network: 'test', canWrite: false, now: NOW, trends: createTrends() })).map(
+        ({ title }) => title,
+      )
+    const desk = observedNode('desk', { streams: [stream('ticks', 'consumer')] })
+    const feed = observedNode('feed', { streams: [stream('ticks', 'producer')] })
+    const hanging = { ...feed, report: undefined, problem: { code: 'ERR_TIMEOUT', message: 'no answer' } }
+    expect(titles(desk, feed)).toEqual([])
+    expect(titles(desk, hanging)).toEqual(['feed does not answer', 'ticks has no producers'])
+    expect(titles(desk, unreachable(feed))).toEqual(['feed is missing', 'ticks has no producers'])
+    expect(titles(desk)).toEqual(['ticks has no producers'])
   })
 
   it('names who is missing in a group that cannot afford to lose another member, once for all groups', () => {

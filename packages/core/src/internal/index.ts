@@ -78,3 +78,4 @@ export { MAX_UNMEASURED, ReaderPace, timeSlice, type TimeSlice } from '../time/t
 export { MOSAIK_VERSION } from '../version.ts'
 export { BACKUP_LINE_BYTES, beginsAsBackup, damagedBackup, frameBackup, hasRecords, joinBackup, parseBackup } from './backup-file.ts'
 export { RECORD_HEAD_BYTES, RECORDS_LINE } from './backup-file.ts'
+export { shellQuote } from './shell-quote.ts'

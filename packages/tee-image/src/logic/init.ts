@@ -1,3 +1,5 @@
+import { shellQuote } from '@mosaik/core/internal'
+
 /** Settings for the guest's `/init` script. */
 export interface InitSettings {
   readonly command: readonly string[]
@@ -67,9 +69,4 @@ export function initScript({ command, env, modules, hasSsh }: InitSettings): str
     POWER_OFF,
     '',
   ].join('\n')
-}
-
-/** Quotes a string for a POSIX shell. */
-export function shellQuote(text: string): string {
-  return `'${text.replaceAll("'", String.raw`'\''`)}'`
 }

@@ -1,4 +1,4 @@
-import { shellQuote } from './init.ts'
+import { shellQuote } from '@mosaik/core/internal'
 
 /** Settings of the virtual machine that boots the image. */
 export interface LaunchSettings {

@@ -1,0 +1,23 @@
+import type { Alert } from '../src/monitor/alerts.ts'
+import { formatList, plural } from '../src/terminal/units.ts'
+import type { PageState } from '../src/ui/types.ts'
+import { isDown, runningAmong } from './health.ts'
+
+/** Returns what needs attention: the monitor's alerts, and then the other nodes and streams that the page shows in red. */
+export function noticesOf({ notices, nodes, streams }: PageState): readonly Alert[] {
+  const hanging = nodes.filter((node) => isDown(node) && node.status !== 'unreachable')
+  const dry = streams.filter(({ producers }) => runningAmong(producers, nodes).length === 0)
+  const nodeNotices = hanging.slice(0, 1).map(({ peerId, name }): Alert => ({
+    severity: 'warning',
+    about: { kind: 'node', id: peerId },
+    title: hanging.length === 1 ? `${name} does not answer` : `${hanging.length} nodes do not answer`,
+    text: `No report arrives from ${formatList(hanging.map((node) => node.name))}. Check for a process that hangs or is overloaded.`,
+  }))
+  const streamNotices = dry.slice(0, 1).map(({ id, name = 'A stream' }): Alert => ({
+    severity: 'warning',
+    about: { kind: 'stream', id },
+    title: dry.length === 1 ? `${name} has no producers` : `${name} and ${plural(dry.length - 1, 'other stream')} have no producers`,
+    text: 'Consumers get no items until a producer runs.',
+  }))
+  return [...notices, ...nodeNotices, ...streamNotices]
+}
