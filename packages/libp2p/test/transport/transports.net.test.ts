@@ -256,7 +256,8 @@ describe.each([QUIC, TLS])('$name: connections', (kind) => {
   it('an open beyond the limit waits for its signal, and harms nothing', async () => {
     const { connection, open } = await connect(kind)
     const streams: Stream[] = []
-    for (let i = 0; i < 8; i++) streams.push(...(await Promise.all(Array.from({ length: 128 }, open))).map(([near]) => near))
+    const limit = kind.port.includes('quic') ? 1_280 : 1_024
+    while (streams.length < limit) streams.push(...(await Promise.all(Array.from({ length: 128 }, open))).map(([near]) => near))
     await expect(connection.newStream(ECHO, { ...MANY, signal: AbortSignal.timeout(200) })).rejects.toThrow()
     for (const stream of streams.slice(0, 256)) stream.abort(new Error('make room')) // The peer raises the stream limit in batches.
     await connection.newStream(ECHO, { ...MANY, signal: AbortSignal.timeout(8000 * TIME_FACTOR) })
