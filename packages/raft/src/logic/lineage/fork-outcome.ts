@@ -8,13 +8,14 @@ import { canHandOver, coversAncestorOf } from './precedence.ts'
 export interface ForkOutcome {
   /** Whether our lineage continues. Under the policy `keep`, the loser yields only if `mayLeaveFor` allows it too. */
   readonly action: 'absorb' | 'yield'
-  readonly reason: keyof typeof GROUNDS | 'lower-id'
+  readonly reason: GroundName | 'lower-id'
 }
 
+type GroundName = 'recovery' | 'only-writes' | 'backup' | 'cannot-hand-over' | 'ancestor' | 'has-commands' | 'on-disks' | 'more-commands'
 type Ground = (own: LineageSummary, other: LineageSummary, policy: ForkPolicy, options: CoreOptions) => boolean
 
 /** The grounds on which a lineage wins, in descending order of rank. The first that only one side has decides. */
-const GROUNDS = {
+const GROUNDS: Readonly<Record<GroundName, Ground>> = {
   recovery: (own, other, policy) => !carriesWrites(policy) && hasGivenUp(own, other),
   'only-writes': (own, _, policy) => !carriesWrites(policy) && own.commands > 0,
   backup: (own, other, policy, options) => standsOnBackup(own, other, policy, options) && !other.took.includes(own.id),
@@ -26,7 +27,7 @@ const GROUNDS = {
   'has-commands': (own) => own.commands > 0,
   'on-disks': (own) => own.durable,
   'more-commands': (own, other) => own.commands > other.commands,
-} satisfies Record<string, Ground>
+}
 
 /** Returns what becomes of our lineage in a merge with theirs. Neither summary may be shaped. Only the `options` that all members share count. */
 export function decideFork(policy: ForkPolicy, ours: LineageSummary, theirs: LineageSummary, options: CoreOptions): ForkOutcome {
