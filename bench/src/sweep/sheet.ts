@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { usageOf } from './program-usage.ts'
 import { type RedisCommand, timeRedis } from './redis-baseline.ts'
 import type { Rig } from './rig.ts'
-import { timeBest, timeOnce } from './stopwatch.ts'
+import { settle, timeBest, timeOnce } from './stopwatch.ts'
 import { inFlight } from './work.ts'
 
 const ROW_MS = 100_000
@@ -102,6 +102,7 @@ export class Sheet {
   }
 
   async #add(name: string, measure: () => Promise<Omit<Figure, 'name'>>): Promise<void> {
+    await settle()
     const late = delay(ROW_MS, undefined, { ref: false }).then(() => Promise.reject(new Error(`no end after ${ROW_MS / 1_000} s`)))
     try {
       const figure = await Promise.race([measure(), late])

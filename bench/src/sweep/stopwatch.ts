@@ -1,5 +1,6 @@
 /** Measures CPU time. All figures are in µs, unless their names say otherwise. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises'
+import { collectGarbage } from '../roles/garbage.ts'
 import { cpuSeconds, threadCpuSeconds } from '../roles/role.ts'
 
 const ROUNDS = 3
@@ -7,6 +8,9 @@ const ROUND_US = 4_000
 /** A call that takes longer gets only two rounds. One would not do, since a collection of garbage may have slowed it. */
 const SLOW_US = 60_000
 const TIMER_MS = 10
+/** The process counts as idle if it uses less CPU time than this during `TIMER_MS`. */
+const IDLE_US = 3_000
+const MAX_SETTLE_MS = 1_000
 
 export interface Timing {
   /** CPU time of the whole process. */
@@ -16,6 +20,16 @@ export interface Timing {
 }
 
 const cpuUs = (): number => 1e6 * cpuSeconds()
+
+/** Ends what earlier rows have left: their garbage, and work in the background such as a snapshot. It would count for the next row. */
+export async function settle(): Promise<void> {
+  collectGarbage()
+  for (let waited = 0; waited < MAX_SETTLE_MS; waited += TIMER_MS) {
+    const began = cpuUs()
+    await delay(TIMER_MS)
+    if (cpuUs() - began < IDLE_US) return
+  }
+}
 
 export async function timeOnce(work: () => unknown): Promise<Timing> {
   await nextTurn()

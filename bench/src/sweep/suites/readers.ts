@@ -1,5 +1,4 @@
 import { defineLocks, defineMap, defineTopic, type LocksWriter, type MapWriter, type TopicWriter } from '@mosaik/node'
-import { collectGarbage } from '../../roles/garbage.ts'
 import { CALLS, folder, FOLDER_SIZE, key, pick, times } from '../inputs.ts'
 import type { Rig } from '../rig.ts'
 import type { Sheet, Suite } from '../sheet.ts'
@@ -91,8 +90,5 @@ async function ofHolders(sheet: Sheet, locks: LocksWriter, n: number): Promise<v
   await takeOther()
   // The waits reject when the node closes.
   void Promise.allSettled(times(n, (i) => locks.holders(key(i)).changed({ signal: new AbortController().signal })))
-  // The waits and the ended readers start a long collection on other threads, whose CPU time would count for the row.
-  collectGarbage()
-  await inTurn(50, takeOther)
   await sheet.each('holders of one lock each: another lock is taken and released', takeOther)
 }
