@@ -21,8 +21,10 @@ export function displayOf(json: unknown): string {
 function literalOf(json: unknown): string {
   if (typeof json !== 'object' || json === null) return JSON.stringify(json)
   if (Array.isArray(json)) return `[${json.map(literalOf).join(', ')}]`
-  const [[name, inner] = ['', undefined], ...others] = Object.entries(json)
-  if (others.length > 0 || !name.startsWith('$')) return fieldsOf(json)
+  const fields = Object.entries(json)
+  if (fields.length !== 1) return fieldsOf(json)
+  const [name, inner] = fields[0] as [string, unknown]
+  if (!name.startsWith('$')) return fieldsOf(json)
   if (name === '$object') return fieldsOf(inner as object)
   if (name === '$undefined') return 'undefined'
   if (name === '$bigint') return `${String(inner)}n`

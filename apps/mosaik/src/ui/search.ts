@@ -16,7 +16,8 @@ export function rankingFor(search: string): Ranking | undefined {
   const trimmed = search.trim()
   if (trimmed === '') return undefined
   const whole = trimmed.toLowerCase()
-  const words = whole.split(/[\s,;]+/).filter((word) => word !== '').slice(0, MAX_WORDS) // prettier-ignore
+  const allWords = whole.split(/[\s,;]+/).filter((word) => word !== '')
+  const words = allWords.slice(0, MAX_WORDS)
   const wholeForms = formsOf([whole])
   const wordForms = formsOf([whole, ...words])
   return (key, fields) => {
