@@ -93,6 +93,7 @@ export class JobRuns<T, R> {
       if (run.isStored !== true) await this.#assertCompleted(row)
       return run.completion.result === undefined ? result : run.completion.result
     }
+    await this.#context.staging.transactionsOf(job as never)
     // A handler that returns because its attempt has ended has not done its job.
     if (!job.signal.aborted) await this.#completeAlone(job, result as R)
     return result

@@ -431,3 +431,19 @@ describe('the table', () => {
       }
     }))
 })
+
+it('does not finish the row of a handler that ignores a rejected tx.complete', () =>
+  inShop(async ({ pod }) => {
+    const db = dbOf(pod)
+    const mails = await outboxOf(pod)
+    const stock = db.writer(defineMap('stock'))
+    const full = db.writer(defineWorkQueue('full', {}, { capacity: 1 }))
+    await full.add(0)
+    mails.work((job) => {
+      const body = (tx) => [tx.in(stock).increment('n'), job.attempt === 1 && tx.in(full).add(1), tx.complete(job)]
+      void db.transaction(body).catch(() => {})
+    })
+    const queue = db.writer(Mails)
+    await queue.result((await queue.add({ n: 1 }, { attempts: 2 })).id)
+    expect(await stock.fetch('n')).toBe(1)
+  }))

@@ -1,7 +1,7 @@
 import { MosaikError } from '@mosaik/core'
 import { callSite, check, warnUnknownOptions } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
-import { HandlerJob, type JobAttempt, reportedResult } from '../kinds/work-queue/driver/attempt.ts'
+import { HandlerJob, type JobAttempt, reportedResult, runningAttempt } from '../kinds/work-queue/driver/attempt.ts'
 import { GrantedLock } from '../kinds/locks/requests.ts'
 import type { LocalCopy } from '../host/local-copy.ts'
 import type { Attempt, Drafts, TransactionPart } from '../transactions/transaction-attempt.ts'
@@ -35,11 +35,11 @@ export class DatabaseTransactions {
     const completions = new Completions()
     let isDraining = false
     try {
-      const committed = await this.#runner.run({
+      const running = this.#runner.run({
         options,
         site: callSite(this.run, this.#database.clock),
         body: (drafts) => {
-          completions.beginRun()
+          completions.beginRun(drafts)
           isDraining = false
           return body(this.#view(drafts, completions, () => (isDraining = true)))
         },
@@ -48,14 +48,23 @@ export class DatabaseTransactions {
           return this.#commitBehind(isRetry ? [] : maps, { parts, isDraining }, limits)
         },
       })
+      if (completions.isStopped) this.#awaitedByCaller(completions)
+      const committed = await running
       completions.committed()
       completions.end()
       return committed
     } catch (error) {
+      completions.rejected(error)
       if (MosaikError.is(error, 'ERR_UNKNOWN') || options.signal?.aborted === true) void completions.decided().then(() => completions.end())
       else completions.end()
       throw error
     }
+  }
+
+  /** A body that waits for a key may yet complete the job of the handler that has started it. */
+  #awaitedByCaller(completions: Completions): void {
+    const attempt = runningAttempt.getStore()
+    if (attempt?.registration.replica.host === this.#database.host && !attempt.isEnding) completions.note(attempt, 'omitted')
   }
 
   /** Commits after the writes that the `StarvationGuard` of these Maps is delaying, since those were called first. */
@@ -101,15 +110,16 @@ export class DatabaseTransactions {
         const attempt = HandlerJob.attemptOf(given) as JobAttempt
         const replica = this.#own(attempt?.registration.replica, "tx.complete needs the argument of a queue's handler")
         const { job, registration } = attempt
-        const { results } = reportedResult(job, result, registration.replica.machine.state.queue.elements)
         if (completions.has(attempt))
           throw invalid(`the transaction completes the job ${JSON.stringify(job.id)} twice; call tx.complete once`)
         if (attempt.isEnding && !completions.isAwaitedBy(attempt)) throw new MosaikError('ERR_LEASE_LOST', attemptEnded(job.id))
+        completions.note(attempt, 'tried')
+        const { results } = reportedResult(job, result, registration.replica.machine.state.queue.elements)
         // What the worker has to report, such as progress or a timeout, must reach the log first.
         attempt.reportProgress()
         void registration.reported()
         drafts.add(replica, { method: 'report', args: registration.reportArguments([[job.id, job.serial, 'complete', results]], []) }, true)
-        completions.add(attempt)
+        completions.note(attempt, 'completed')
       },
     }
   }
@@ -127,31 +137,46 @@ export class DatabaseTransactions {
   }
 }
 
+/** How far one run of a body has come with `tx.complete` for a job. */
+type Completion = 'omitted' | 'tried' | 'completed'
+
 /** Tracks the job attempts that a transaction completes with `tx.complete`, and makes them wait for the transaction's outcome. */
 class Completions {
-  /** The job attempts that any run of the body has completed, each with whether the latest run has. */
-  #attempts: Map<JobAttempt, boolean> | undefined
+  /** The job attempts that wait for the transaction, each with what the latest run of the body has done. */
+  #attempts: Map<JobAttempt, Completion> | undefined
+  #latestRun: Drafts | undefined
   #ended: PromiseWithResolvers<void> | undefined
 
-  beginRun(): void {
-    this.#attempts?.forEach((_, attempt, all) => all.set(attempt, false))
+  /** Whether the latest run was stopped for a key, so that it is unknown which jobs it would have completed. */
+  get isStopped(): boolean {
+    return this.#latestRun?.isStopped === true
+  }
+
+  beginRun(run: Drafts): void {
+    this.#latestRun = run
+    this.#attempts?.forEach((_, attempt, all) => all.set(attempt, 'omitted'))
   }
 
   has(attempt: JobAttempt): boolean {
-    return this.#attempts?.get(attempt) === true
+    return this.#attempts?.get(attempt) === 'completed'
   }
 
   isAwaitedBy(attempt: JobAttempt): boolean {
     return this.#attempts?.has(attempt) === true
   }
 
-  add(attempt: JobAttempt): void {
-    ;(this.#attempts ??= new Map()).set(attempt, true)
+  note(attempt: JobAttempt, completion: Completion): void {
+    ;(this.#attempts ??= new Map()).set(attempt, completion)
     ;(attempt.transactions ??= new Set()).add((this.#ended ??= Promise.withResolvers()).promise)
   }
 
   committed(): void {
-    this.#attempts?.forEach((isCompleted, attempt) => (attempt.hasCommitted ||= isCompleted))
+    this.#attempts?.forEach((completion, attempt) => (attempt.hasCommitted ||= completion === 'completed'))
+  }
+
+  /** A handler that ignores the error must not complete its job without the writes. */
+  rejected(error: unknown): void {
+    for (const [attempt, completion] of this.#attempts ?? []) if (completion !== 'omitted' || this.isStopped) attempt.rejection = { error }
   }
 
   /** Resolves when the state shows whether a transaction that was given up has committed. */

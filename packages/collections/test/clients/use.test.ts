@@ -184,3 +184,18 @@ it(
     await orders.insert(2, 'x')
   }),
 )
+
+it.each([
+  ['is not awaited', 1, (start) => void start().catch(() => {})],
+  ['times out, which the handler catches', 2, (start, job) => start(job.attempt === 1 ? { timeout: 0 } : {}).catch(() => {})],
+])('a job keeps the writes of a transaction that has to fetch a key before tx.complete, and %s', (_, attempt, run) =>
+  withClients(async (world) => {
+    await world.replicas()
+    const pod = await world.client()
+    const [mails, orders] = [pod.writer(Mails, REMOTE), pod.writer(Orders, REMOTE)]
+    const body = (tx, job) => [tx.in(orders).insert('n', (tx.in(orders).get('n') ?? 0) + 1), tx.complete(job, job.attempt)]
+    mails.work((job) => run((options) => pod.transaction((tx) => body(tx, job), options), job))
+    const result = await mails.result((await mails.add(1, { attempts: 2 })).id)
+    expect([result, await orders.fetch('n')]).toEqual([attempt, 1])
+  })(),
+)

@@ -501,7 +501,39 @@ it(
   inWorld(async (world) => {
     const { db, mails } = open(await world.database())
     mails.work((job) => db.transaction((tx) => tx.complete(job, new Uint8Array(17e6))).catch(({ code }) => code))
-    expect(await mails.result((await mails.add(1)).id)).toBe('ERR_INVALID_DATUM')
+    await expect(mails.result((await mails.add(1, { attempts: 1 })).id)).rejects.toThrow("the handler's result cannot be stored")
+  }),
+)
+
+it.each([
+  ['catches it', (rejected) => rejected.catch(() => {})],
+  ['does not await it', (rejected) => void rejected.catch(() => {})],
+])('a rejected completion fails the attempt of a handler that %s', (_, ignore) =>
+  inWorld(async (world) => {
+    const { db, stock, mails } = open(await world.database())
+    const full = db.writer(defineWorkQueue('full', {}, { capacity: 1 }))
+    const failures = []
+    const handler = (job) =>
+      ignore(db.transaction((tx) => [tx.in(stock).increment('n'), job.attempt === 1 && tx.in(full).add(1), tx.complete(job)]))
+    await full.add(0)
+    mails.work(handler, { onFailure: (_job, error) => void failures.push(error) })
+    await mails.result((await mails.add(1)).id)
+    expect([stock.get('n'), failures]).toMatchObject([1, [failure('ERR_FULL')]])
+  })(),
+)
+
+it(
+  'a handler may repeat a rejected completion, and may ignore a rejected transaction that completes nothing',
+  inWorld(async (world) => {
+    const { db, stock, mails } = open(await world.database())
+    const full = db.writer(defineWorkQueue('full', {}, { capacity: 1 }))
+    await full.add(0)
+    mails.work(async (job) => {
+      await db.transaction((tx) => [tx.in(full).add(1), job.data && tx.complete(job)]).catch(() => {})
+      if (job.data) await db.transaction((tx) => [tx.in(stock).increment('n'), tx.complete(job)])
+    })
+    for (const completes of [true, false]) await mails.result((await mails.add(completes, { attempts: 1 })).id)
+    expect([stock.get('n'), world.warnings]).toEqual([1, []])
   }),
 )
 

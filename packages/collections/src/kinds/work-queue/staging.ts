@@ -49,6 +49,8 @@ export interface JobStaging {
   decodeResult(bytes: Uint8Array): unknown
   /** Returns a text that tells the job from earlier and later ones with its id. */
   identityOf(job: RunningJob<unknown>): string
+  /** Waits for the handler's transactions with `tx.complete`. Rejects with the error of one, unless another has committed. */
+  transactionsOf(job: RunningJob<unknown>): Promise<void>
   /** Like `fetch`, without decoding the job's data. */
   fetchState(id: string): Promise<{ readonly state: JobState; readonly identity: string } | undefined>
   /** Removes those of the jobs that are completed when the command is applied. */

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { decodeCanonical, type Duration, MosaikError } from '@mosaik/core'
 import { canonicalBounded, check, renderError } from '@mosaik/core/internal'
 import type { Job } from '../logic/job.ts'
@@ -15,6 +16,9 @@ const RESULT_LIMITS = { depth: 27 }
 
 /** What the errors of `RunningJob.fatal` and `RunningJob.postpone` ask for. A number is the delay, ms. */
 const requests = new WeakMap<object, 'fatal' | number>()
+
+/** The attempt whose handler is running. Only a client sets it, since its transactions may stop before they reach `tx.complete`. */
+export const runningAttempt: AsyncLocalStorage<JobAttempt> = new AsyncLocalStorage()
 
 export function requestOf(error: unknown): 'fatal' | number | undefined {
   return requests.get(error as object)
@@ -54,6 +58,8 @@ export class JobAttempt {
   transactions: Set<Promise<unknown>> | undefined
   /** Whether such a transaction is known to have committed. */
   hasCommitted = false
+  /** The error of the latest such transaction that has rejected. It fails the attempt, unless another one has committed. */
+  rejection: { readonly error: unknown } | undefined
   /** Whether a timeout or an abort has waited for such transactions. */
   isEnding = false
   /** Created on first use, because most handlers never read their signal. */
