@@ -10,6 +10,7 @@
  * @module
  */
 import { EventEmitter } from 'node:events'
+import { logOnly } from '@mosaik/core/internal'
 import { type CacheOptions, openCache, type StoreMap, type StoreSource, type StoreView } from './shared/store-map.ts'
 
 export type { CacheOptions }
@@ -36,6 +37,8 @@ interface KeyvEntry {
   readonly ttl?: number | undefined
 }
 
+const WARNING_GAP_MS = 60_000
+
 const KIND = {
   factory: 'keyvStore',
   name: 'keyv',
@@ -49,6 +52,7 @@ class MosaikKeyvStore extends EventEmitter implements KeyvStore {
   /** Keyv 5 offers `iterator` only for the dialects that it knows. */
   readonly opts = { dialect: 'redis', url: '' }
   readonly #opened: Promise<StoreMap<unknown>>
+  #warnedAt = -Infinity
 
   constructor(source: StoreSource, options: CacheOptions | undefined) {
     super()
@@ -115,7 +119,17 @@ class MosaikKeyvStore extends EventEmitter implements KeyvStore {
   }
 
   async #read(keys: readonly string[]): Promise<StoreView<unknown>> {
-    return await (await this.#opened).read(keys.map((key) => this.#prefix + key))
+    const store = await this.#opened
+    try {
+      return await store.read(keys.map((key) => this.#prefix + key))
+    } catch (error) {
+      const { clock, logger } = store.endpoint
+      if (clock.monotonic() >= this.#warnedAt + WARNING_GAP_MS) {
+        this.#warnedAt = clock.monotonic()
+        logger.warn('a read of keyvStore has failed, which Keyv may report as a miss. This is logged once a minute: %s', logOnly(error))
+      }
+      throw error
+    }
   }
 
   /** No namespace's prefix begins with that of another. */

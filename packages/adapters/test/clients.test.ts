@@ -1,4 +1,5 @@
 import { defineMap } from '@mosaik/node'
+import { Keyv } from 'keyv-5'
 import { expect, it } from 'vitest'
 import { keyvStore } from '../src/keyv.ts'
 import { rateLimitStore } from '../src/rate-limit.ts'
@@ -92,5 +93,20 @@ it(
     const reads = [keyvStore(db).get('a'), kept.getKeys(''), kept.watch(() => {}), sessionStore(db).touch('kim', {})]
     await Promise.all([...reads, kept.setItem('a', '1'), keyvStore(db).set('a', 1), rateLimitStore(db).increment('ip')])
     expect(logged).toEqual([])
+  }),
+)
+
+it(
+  'a failed read of Keyv warns once a minute',
+  withClient({}, async (_, client, { world, nodes, logged, pass }) => {
+    const cache = new Keyv({ store: keyvStore(client, { reads: 'strong' }) })
+    const warnings = () => logged.filter((line) => line.includes('a read of keyvStore has failed')).length
+    await cache.set('a', 1)
+    expect([await cache.get('b'), warnings()]).toEqual([undefined, 0])
+    world.pause(nodes[0])
+    expect([await cache.get('a'), await cache.get('a'), warnings()]).toEqual([undefined, undefined, 1])
+    await pass(60_000)
+    expect([await cache.get('a'), warnings()]).toEqual([undefined, 2])
+    world.resume(nodes[0])
   }),
 )
