@@ -33,7 +33,7 @@ export function createInspector(node: Inspected, options: InspectorOptions = {})
   const reporter = new NodeReporter(node, recordHistory(node, closed.signal), areNamesShown)
   const server = isServing ? new ReportServer(node.discovery, reporter, tickets) : undefined
   if (!isServing) tagWhileUnready(node, closed.signal)
-  if (!isServing || requireTicket !== undefined) tagFailedGroups(node, closed.signal)
+  tagFailedGroups(node, isServing && requireTicket === undefined, closed.signal)
   reporters.set(endpoint, reporter)
   return {
     [Symbol.dispose]: () => {

@@ -49,8 +49,13 @@ function storesOf({ unopenedStores, warnings }: NodeReport): readonly ListedGrou
 
 /** Returns, for each group, the nodes that have it open. Members come first. */
 export function holdingsOf(observed: readonly ObservedNode[], nameOf: NameOf): ReadonlyMap<GroupId, readonly Holding[]> {
-  const all = observed.flatMap(({ peerId, report, failed = [] }) =>
-    (report === undefined ? failed : groupListOf(report)).flatMap((listed) => {
+  const running = observed.filter(({ unreachableSince }) => unreachableSince === undefined)
+  // An unreachable node may have been replaced, so its failure counts only while no running node is a member.
+  const failedOn = ({ failed = [], unreachableSince }: ObservedNode): readonly ListedGroupReport[] =>
+    failed.filter(({ id }) => unreachableSince === undefined || !running.some(({ groups }) => groups.has(id as GroupId)))
+  const all = observed.flatMap((node) =>
+    (node.report === undefined ? failedOn(node) : groupListOf(node.report)).flatMap((listed) => {
+      const { peerId } = node
       const { id, role, kind, state, reason } = listed
       if (id === undefined || role === 'stored' || state === 'unopened') return []
       return { id, listed, holder: { peerId, node: nameOf(peerId), role, kind, state, reason: reason && readable(reason, nameOf) } }

@@ -100,7 +100,7 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
         isVisitor: entry.hasTag(VISITOR),
         isTransient: entry.hasTag(TRANSIENT_TAG),
         isUnready: entry.hasTag(UNREADY_TAG),
-        failed: unreachableSince === undefined ? failedAmong(entry) : [],
+        failed: failedAmong(entry),
         rtt: unreachableSince === undefined ? (discovery.rtt(peerId) ?? rtt) : undefined,
         drift,
         report: unreachableSince === undefined ? report : undefined,

@@ -20,7 +20,7 @@ export interface ObservedNode {
   readonly isTransient?: boolean
   /** Whether the node serves no reports, and announces that one of its groups is not ready or is full. */
   readonly isUnready?: boolean
-  /** The failed groups that the node's entry names, because it withholds its reports. */
+  /** The failed groups that the node's entry names. They stand in for a missing report. */
   readonly failed?: readonly ListedGroupReport[]
   readonly rtt: number | undefined
   readonly drift: number | undefined

@@ -1,18 +1,19 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { sleep } from '@mosaik/core'
-import { defineFunction, defineLocks, defineMap, inspect, uniqueId } from '@mosaik/node'
+import { defineFunction, defineLocks, defineMap, groupKey, inspect, uniqueId } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { describe, expect, it } from 'vitest'
 import { temporary } from '../../../../packages/sqlite/test/support.ts'
 import { functionRows } from '../../src/commands/tables.ts'
+import { checkUnopened } from '../../src/data/backup/unopened.ts'
 import { describeEntries, groupAdvice } from '../../src/monitor/advice.ts'
 import { listAlerts } from '../../src/monitor/alerts.ts'
 import { diagnose } from '../../src/monitor/diagnose.ts'
 import { VISITOR } from '../../src/monitor/index.ts'
 import { buildOverview } from '../../src/monitor/overview.ts'
 import { createScene, NETWORK } from '../commands/scene.ts'
-import { group, member, NOW, observedNode, peer } from '../reports.ts'
+import { group, member, NOW, observedNode, peer, unreachable } from '../reports.ts'
 import { exitCodeOf, inService, REPLICAS } from './service.ts'
 import { TROUBLES } from './troubles.ts'
 
@@ -79,6 +80,40 @@ it('a group that has failed on nodes without inspection fails doctor and the bac
   return inService('auction', story, { inspect: false })
 })
 
+it.each([0, 60])('a failed group whose nodes have been frozen for %d s fails the backup', { tags: ['slow'] }, (seconds) =>
+  inService('shop', async (service) => {
+    const bootstrap = service.nodes.get('r1').network.local.addresses
+    const alone = await service.world.node(NETWORK, { discovery: { bootstrap }, logger: false })
+    const file = join(temporary(), 'all.gz')
+    const backup = () => exitCodeOf(service.mosaik(['backup', file, '--group-secret', 'sql-key', '--group-secret', 'auction-key']))
+    const machine = { name: 'book', apply: () => JSON.parse(''), query() {}, snapshot: () => 0, install() {} }
+    await expect(alone.groups.join({ key: groupKey('sql-key'), machine, replicas: 1 }).execute(1)).rejects.toThrow()
+    await service.pass(5)
+    service.world.pause(alone)
+    await service.pass(seconds)
+    writeFileSync(file, 'earlier')
+    expect([await backup(), readFileSync(file, 'latin1')]).toEqual([1, 'earlier'])
+    service.world.crash(alone)
+  }),
+)
+
+it('a stateless node that has crashed does not fail the backup', { tags: ['slow'] }, () =>
+  inService('shop', async (service) => {
+    const bootstrap = service.nodes.get('r1').network.local.addresses
+    const stateless = await service.world.node(NETWORK, { discovery: { bootstrap } })
+    await service.pass(5)
+    service.world.crash(stateless)
+    const argv = ['backup', join(temporary(), 'all.gz'), '--group-secret', 'sql-key', '--group-secret', 'auction-key']
+    expect(await exitCodeOf(service.mosaik(argv))).toBe(0)
+  }),
+)
+
+it('the failure on an unreachable node counts only while no running node is a member', () => {
+  const gone = unreachable(observedNode('old', {}, { failed: [listed('book', 'failed')] }))
+  const leader = observedNode('a', { groups: [led(member('b'), member('c'))] })
+  expect([look(gone), look(gone, leader)].map(({ groups }) => groups[0]?.health)).toEqual(['failed', 'ok'])
+})
+
 it.each([
   ['waits for the program', 5_000, 0, '1 node, all reachable'],
   ['fails without one', 60_000, 1, 'no running node was found, apart from mosaik commands'],
@@ -133,6 +168,19 @@ describe('a node of release 0.13', () => {
     const failed = warned(`${title}: this member has failed: boom`)
     expect(failed.groups).toMatchObject([{ id: uniqueId('book'), name: 'book', health: 'failed', machine: 'memory' }])
     expect(verdictsOf(diagnose(failed, NOW), 'groups')).toEqual(['problem'])
+  })
+
+  it('fails a backup with a store that no node has open, unless it is excluded or a later release has dropped it too', () => {
+    const stores = [{ directory: `/data/${uniqueId('book')}`, title: 'group book (17c56f61e2)' }]
+    const old = observedNode('a', { unopenedStores: { count: 1, stores } })
+    const missing = (exclude, ...nodes) => checkUnopened(look(...nodes), { exclude }).map(({ title }) => title)
+    expect(missing([], old)).toEqual(['store book'])
+    expect([missing(['book'], old), missing([uniqueId('book').slice(0, 10)], old), missing([], observedNode('a'))]).toEqual([[], [], []])
+    expect(missing([], old, observedNode('b', { groups: [group('book')] }))).toEqual([])
+    expect(missing([], old, observedNode('b', { groupList: [listed('book', 'unopened', { role: 'stored' })] }))).toEqual([])
+    const counted = observedNode('a', { unopenedStores: { count: 1, stores: [] } })
+    expect(missing([], counted)).toHaveLength(1)
+    expect(missing([missing([], counted)[0].split(' ')[1]], counted)).toEqual([])
   })
 
   it('lists the store of a failed group as unopened, so none of its stores is offered for removal', () => {

@@ -20,8 +20,8 @@ export const TRANSIENT_TAG = 'mosaik-transient'
 export const UNREADY_TAG = 'mosaik-unready'
 
 /**
- * Returns the tag by which a node that withholds its reports says that a group has failed on it. Tags are hashed, so the node also has
- * the group's id as a tag. `machine` says where the group keeps a state that a backup would save.
+ * Returns the tag by which a node says that a group has failed on it. Tags are hashed, so the node also has the group's id as a tag.
+ * `machine` says where the group keeps a state that a backup would save.
  */
 export function failedTag(group: string, machine: 'none' | 'memory' | 'disk'): string {
   return `mosaik-failed:${group}:${machine}`
