@@ -45,6 +45,8 @@ export class ObservedReplica {
    * looks the state up here.
    */
   readonly #states = new Map<string, unknown>()
+  /** The snapshot of the handle when it was opened. */
+  readonly #empty: unknown
   readonly #answers: CallResults
   #callCount = 0
   #lineage: string | undefined
@@ -59,10 +61,11 @@ export class ObservedReplica {
     this.handle = handle
     this.oracle = oracle
     this.copy = copy
-    this.content = this.#read(handle.snapshot())
+    this.#empty = handle.snapshot()
+    this.content = this.#read(this.#empty)
     mapWatch(handle.group.position, () => {
       if (this.#states.size > 64) this.#states.delete(this.#states.keys().next().value as string)
-      this.#states.set(versionText(handle.version), handle.snapshot())
+      this.#states.set(versionText(handle.version), this.#snapshot())
     })
     for (const following of [this.#followChanges(), this.#followEvents()]) following.catch((error: unknown) => this.#onError(error))
   }
@@ -119,7 +122,7 @@ export class ObservedReplica {
    */
   observe(): void {
     const { handle, oracle } = this
-    if (this.#hasLagged) this.#replace(handle.version, handle.snapshot(), [])
+    if (this.#hasLagged) this.#replace(handle.version, this.#snapshot(), [])
     for (const [call, isTimed] of this.#pending) {
       if (isTimed && this.#run.availability.checkWait(oracle.kind, call)) break
     }
@@ -159,6 +162,16 @@ export class ObservedReplica {
     }
   }
 
+  /** A restarted replica refuses reads while it has unloaded a large state. It is then empty, at index 0. */
+  #snapshot(): unknown {
+    try {
+      return this.handle.snapshot()
+    } catch (error) {
+      if (MosaikError.is(error, 'ERR_OFFLINE') && this.handle.group.position.value.index === 0) return this.#empty
+      throw error
+    }
+  }
+
   #end(call: RecordedCall, state: RecordedCall['state']): void {
     call.state = state
     call.endedAt = this.#run.now
@@ -178,7 +191,7 @@ export class ObservedReplica {
     } else if (change.type === 'reset') {
       const [{ version }, { displaced = [] }] = [change, change as { displaced?: Displaced }]
       const key = versionText(version)
-      if (key === versionText(this.handle.version)) this.#states.set(key, this.handle.snapshot())
+      if (key === versionText(this.handle.version)) this.#states.set(key, this.#snapshot())
       if (!this.#states.has(key))
         this.#run.violate('changes-tell-all', `${this.name} reports a reset to ${key}, a version that it never had`)
       else this.#replace(version, this.#states.get(key), displaced)
