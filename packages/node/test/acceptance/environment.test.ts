@@ -43,12 +43,12 @@ it.each([
   [
     { MOSAIK_NETWORK_SECRET: 's' },
     false,
-    'MOSAIK_NETWORK_SECRET is set but ignored, so nodes without the secret can join; pass env: true to createNetwork',
+    'MOSAIK_NETWORK_SECRET is set but ignored, so this node stays on its machine, where any process can join; pass env: true to createNetwork',
   ],
   [
     { MOSAIK_SECRET: 's' },
     true,
-    'MOSAIK_SECRET is set but ignored, so nodes without the secret can join; did you mean MOSAIK_NETWORK_SECRET?',
+    'MOSAIK_SECRET is set but ignored, so this node stays on its machine, where any process can join; did you mean MOSAIK_NETWORK_SECRET?',
   ],
   [{ MOSAIK_DATA_DIR: '/data' }, false, `MOSAIK_DATA_DIR is set but ignored, so ${IN_MEMORY}; pass env: true to createNetwork`],
   [{ MOSAIK_DATA_DIR: '' }, true, `MOSAIK_DATA_DIR is empty, so ${IN_MEMORY}; give it a directory, or unset it`],
@@ -56,6 +56,11 @@ it.each([
   [{ MOSAIK_PORT: 'tcp://10.0.0.1:80', MOSAIK_ZERO_CONFIG: 'off', ...ENV }, true, undefined],
 ])('warns of %j', (env, isRead, warning) => {
   expect(ignoredVariables(isRead ? env : undefined, env, {})).toEqual(warning === undefined ? [] : [warning])
+})
+
+it('says that anyone can join only with secret: false', () => {
+  const warnings = ignoredVariables(undefined, { MOSAIK_NETWORK_SECRET: 's' }, { secret: false, env: false })
+  expect(warnings).toEqual([expect.stringContaining('so nodes without the secret can join')])
 })
 
 it('warns of each variable that it does not read, unless the program has decided that setting', () => {
