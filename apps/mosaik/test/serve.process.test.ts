@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -61,4 +61,11 @@ it('serves a guarded database, stops gracefully, and starts again with its data'
   client.discovery.dial(...second.addresses)
   expect(second.peer).toBe(first.peer)
   expect(await stock.fetch('bolts')).toBe(7)
+})
+
+it('refuses an empty MOSAIK_DATA_DIR', { timeout: 60_000 * TIME_FACTOR }, () => {
+  const own = { MOSAIK_NETWORK_ID: randomId(), MOSAIK_LISTEN: '127.0.0.1:0', MOSAIK_ZERO_CONFIG: 'off', MOSAIK_DATA_DIR: '' }
+  const argv = ['--conditions=@mosaik/source', fileURLToPath(new URL('../src/main.ts', import.meta.url)), 'serve', 'shop']
+  const { status, stderr } = spawnSync(process.execPath, argv, { env: { ...process.env, ...own }, timeout: 20_000 * TIME_FACTOR })
+  expect([status, `${stderr}`]).toEqual([2, expect.stringContaining('MOSAIK_DATA_DIR is empty')])
 })

@@ -92,10 +92,15 @@ export async function runProgram<Own extends object = object>(
     process.exitCode = error.exitCode === 0 ? DONE : BAD_ARGUMENTS
     return
   }
-  await runCommand(program.name, parsed, env['MOSAIK_DATA_DIR'] || false)
+  await runCommand(program.name, parsed, storageOf(env['MOSAIK_DATA_DIR']))
 }
 
-async function runCommand(name: string, { line, options }: Parsed<ProgramCommand<never>>, dataDir: string | false): Promise<void> {
+/** An empty value is left to `createNetwork`, which refuses it only for a replica that has not decided on its storage. */
+function storageOf(directory: string | undefined): NetworkOptions {
+  return directory === '' ? { env: { MOSAIK_DATA_DIR: '' } } : { dataDir: directory ?? false }
+}
+
+async function runCommand(name: string, { line, options }: Parsed<ProgramCommand<never>>, storage: NetworkOptions): Promise<void> {
   const shutdown = watchForShutdown()
   const { signal } = shutdown
   const [output, logger] = [createOutput(options, shutdown.write), createLog(options)]
@@ -110,7 +115,10 @@ async function runCommand(name: string, { line, options }: Parsed<ProgramCommand
   })
 
   const connect: Run['connect'] = async ({ networkId = options.networkId, ...overrides } = {}) => {
-    const connection = await openConnection({ ...roleLabel(name, line), ...options, networkId }, logger, signal, { dataDir, ...overrides })
+    const connection = await openConnection({ ...roleLabel(name, line), ...options, networkId }, logger, signal, {
+      ...storage,
+      ...overrides,
+    })
     connections.push(connection)
     emit('started', { program: name, role: line.name, ...startedFields(connection) })
     return connection

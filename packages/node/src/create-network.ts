@@ -13,7 +13,14 @@ import { systemDisk } from '@mosaik/core/system'
 import { createEndpoint, type EndpointOptions } from '@mosaik/libp2p'
 import { SignalCloser } from './close-on-signal.ts'
 import { openDataDirectory } from './data-directory.ts'
-import { assertSecretIsUsed, ignoredVariables, suspectSettings, withEnvironment, withGroupVariables } from './environment.ts'
+import {
+  assertDataDirIsUsed,
+  assertSecretIsUsed,
+  ignoredVariables,
+  suspectSettings,
+  withEnvironment,
+  withGroupVariables,
+} from './environment.ts'
 import { describeLimits, memoryLimits } from './memory-limit.ts'
 import { buildNetwork } from './network.ts'
 import { discoveryOptions, groupsOptions, NETWORK } from './options.ts'
@@ -93,6 +100,7 @@ function onThisMachine(address: string): string {
  *
  * Rejects with:
  * - `ERR_INVALID_OPTION` for an invalid option or environment variable, or if one leads beyond this machine without `secret`;
+ * - `ERR_INVALID_OPTION` if a replica would run in memory because `MOSAIK_DATA_DIR` is empty, or is set but not read;
  * - `ERR_LISTEN` if an address of `listen` cannot be bound, unless the node is a client and a free port can;
  * - `ERR_STORAGE` if `dataDir` cannot be used, or if other users can write to the directory that `zeroConfig` uses;
  * - `signal.reason` on abort.
@@ -121,6 +129,7 @@ async function start(name: string, given: NetworkOptions | undefined): Promise<N
   const groups = groupsOptions(completed)
   const isClient = groups.client === true
   const used = isClient ? { ...options, dataDir: false as const } : options
+  assertDataDirIsUsed(env, systemEnvironment(), used)
   const { dataDir = false } = used
   const memory = systemMemory()
   const limits = memoryLimits(completed.memoryLimit, memory)

@@ -7,11 +7,36 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { format } from 'node:util'
 import { silentLogger } from '@mosaik/core'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createNetwork, defineCell, defineMap, generateSecretKey, groupKey, healthHandler, memoryLog, peerIdOf } from '../../src/index.ts'
 
 const listen = ['/ip4/127.0.0.1/tcp/0/tls']
 const temporary = () => mkdtempDisposableSync(join(tmpdir(), 'data-'))
+
+describe('MOSAIK_DATA_DIR', () => {
+  const start = (directory, options) => {
+    vi.stubEnv('MOSAIK_DATA_DIR', directory)
+    onTestFinished(() => void vi.unstubAllEnvs())
+    return createNetwork('data', { listen, logger: false, ...options })
+  }
+
+  it.each([
+    ['/data', {}, /^MOSAIK_DATA_DIR is "\/data" but is not read, .* only in memory; pass env: true/],
+    ['/data', { env: {} }, /is not read/],
+    ['', { env: true }, /^MOSAIK_DATA_DIR is empty, .*; give it a directory, or unset it/],
+  ])('of %j keeps a replica with %j from starting', async (directory, options, message) => {
+    await expect(start(directory, options)).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION', message: expect.stringMatching(message) })
+  })
+
+  it.each([{ dataDir: false }, { groups: { storage: () => memoryLog() } }, { env: false }, { client: true }, { listen: [] }])(
+    'does not stop a node with %j',
+    async (options) => {
+      await using unread = await start('/data', options)
+      await using empty = await start('', { env: true, ...options })
+      expect(unread.id).toBe(empty.id)
+    },
+  )
+})
 
 describe('a data directory', () => {
   it('keeps the identity, and every group and collection that has no store of its own', async () => {
