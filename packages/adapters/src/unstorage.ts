@@ -26,6 +26,7 @@ const KIND = {
   factory: 'unstorageDriver',
   name: 'unstorage',
   refusesAtDefault: true,
+  mayBeCache: true,
   optionNames: ['reads', 'ttl'],
   instead: { base: 'name' },
 }

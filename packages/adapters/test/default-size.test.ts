@@ -14,6 +14,7 @@ import { onService } from './service.ts'
 const SIZE = 2 ** 19
 const PAGE = 'x'.repeat(20_000)
 const FULL = { code: 'ERR_FULL', message: expect.stringMatching(/Map unstorage .* default size of 0\.5 MiB; set maxBytes/) }
+const EVICTION_ENDS = expect.stringMatching(/Map unstorage has evicted .* set maxBytes if it is a cache/)
 const numbers = (length) => Array.from({ length }, (_, index) => index)
 
 const on = (role, body) =>
@@ -113,10 +114,25 @@ it(
     for (const n of numbers(5)) await driver.setItem(`new ${n}`, PAGE)
     expect(await driver.getKeys('old')).toHaveLength(12)
     await db.writer(defineMap('unstorage')).delete('old 0')
-    expect(logged).toEqual([])
+    expect(logged).toEqual([EVICTION_ENDS])
     await unstorageDriver(db, { maxBytes: 50_000 }).setItem('last', PAGE)
     expect(await driver.getKeys('')).toEqual(['last', 'new 4'])
   }),
+)
+
+it.each(['replica', 'client'])('unstorage on a %s warns at its start if it ends the eviction of its Map', (role) =>
+  on(role, async (db, { pass, logged }) => {
+    for (const name of ['unstorage', 'rate-limits']) await db.writer(defineMap(name, undefined, { maxBytes: SIZE })).set('old', 1)
+    await unstorageDriver(db, { name: 'new' }).setItem('page', PAGE)
+    await unstorageDriver(db, { name: 'new' }).setItem('page', PAGE)
+    const hits = rateLimitStore(db)
+    hits.init({ windowMs: 60_000, limit: 2 })
+    await hits.increment('ann')
+    expect(logged).toEqual([])
+    unstorageDriver(db)
+    await pass(100)
+    expect(logged).toEqual([EVICTION_ENDS])
+  })(),
 )
 
 it(

@@ -44,6 +44,8 @@ export interface BoundedStore {
   readonly maxBytes: number | 'default' | undefined
   /** Whether the store refuses writes at its default size, instead of evicting. */
   readonly refuses: boolean
+  /** Whether programs may count on eviction, so that its end deserves a warning. */
+  readonly mayBeCache: boolean
   /** Whether the Map's name alone shows that another store keeps its entries there. */
   readonly isReserved: boolean
   readonly logger: Logger
@@ -164,13 +166,18 @@ export class StoreLimits implements SizePolicy {
   }
 
   #defaultBytes(current: number): number {
-    const { factory, name, logger, refuses } = this.#store
+    const { factory, name, logger, refuses, mayBeCache } = this.#store
     const room = this.#room.value
     const bytes = room === undefined ? Math.min(current, DEFAULT_MAX_BYTES) : defaultSizeIn(room)
     if (room !== undefined && bytes < DEFAULT_MAX_BYTES && bytes < room.limit / 128)
       warnOnce(
         logger,
         `other caches leave ${factory} less than 1 % of memoryLimit for the Map ${name}, so it ${refuses ? 'is full' : 'evicts'} early; raise memoryLimit, or give each store a maxBytes`,
+      )
+    if (refuses && mayBeCache && current < this.#limiter.selfLimited)
+      warnOnce(
+        logger,
+        `the Map ${name} has evicted its oldest writes so far, but ${factory} has no maxBytes, so it will reject writes when it is full; set maxBytes if it is a cache, as for Nitro and Nuxt`,
       )
     if (refuses) return this.#limiter.selfLimited
     // Each change is a write.

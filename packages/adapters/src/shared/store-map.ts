@@ -38,6 +38,8 @@ export interface StoreKind {
   readonly isUnbounded?: true
   /** Whether the store refuses writes at its default size, instead of evicting. */
   readonly refusesAtDefault?: boolean
+  /** Whether programs may count on eviction, so that its end deserves a warning. */
+  readonly mayBeCache?: boolean
   /** Whether every read is strong, so that a client needs no copy. */
   readonly isStrong?: boolean
   readonly optionNames: readonly string[]
@@ -101,7 +103,8 @@ export function openStoreMap<V>(source: StoreSource, kind: StoreKind, options: A
     })
     const isReserved = name === SESSIONS && kind.name !== SESSIONS
     const refuses = kind.refusesAtDefault === true && bytes === 'default'
-    const bounded = { factory: kind.factory, name, maxEntries, maxBytes: bytes, refuses, isReserved, logger, clock, call } as const
+    const { factory, mayBeCache = false } = kind
+    const bounded = { factory, name, maxEntries, maxBytes: bytes, refuses, mayBeCache, isReserved, logger, clock, call } as const
     const size = isBounded ? new StoreLimits(map, access, bounded) : keeps ? keepEntries(map, access) : undefined
     const openCopy = (): MapReader<string, V> => (isFetched ? collections.reader(definition) : map)
     const order = orderOf<V>(collections, name)
