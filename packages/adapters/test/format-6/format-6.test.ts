@@ -8,7 +8,7 @@ import { keptFile, ledger, NAMES, startProgram } from './program.ts'
 
 const PARTS = ['snapshot', 'tail']
 
-it.each(['0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0'])(
+it.each(['0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0', '0.14.0'])(
   'an unchanged program of %s keeps its group ids, and opens its stores whole',
   { tags: ['slow'] },
   async (version) => {
@@ -38,7 +38,7 @@ it.each(['0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0'])(
   },
 )
 
-it.each(['0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0'])(
+it.each(['0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0', '0.14.0'])(
   'a group starts from a backup of %s, with its rules',
   async (version) => {
     await using world = simWorld({ seed: 1 })
