@@ -1,6 +1,6 @@
 import { fileLog } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
-import { ON_CLIENT } from '../forms.ts'
+import { COPIES_PER_NODE, ON_CLIENT } from '../forms.ts'
 import { CollectionWorld, type Node, outcome } from '../group/world.ts'
 import { alone, brief, collected, counted, fork, Numbers, trio } from './maps.ts'
 
@@ -18,7 +18,7 @@ describe('a ttl', () => {
     expect(maps.map(({ size }) => size)).toEqual([0, 0, 0])
     expect(events.map(brief)).toEqual(['expire a:1>-'])
     expect(changes).toEqual([{ type: 'write', version: maps[0].version, method: 'remove', key: 'a', result: 1 }])
-    expect(nodes.map((node) => counted(node, 'map_expired'))).toEqual([1, 1, 1])
+    expect(nodes.map((node) => counted(node, 'map_expired') / COPIES_PER_NODE)).toEqual([1, 1, 1])
   })
 
   it('is replaced, kept or set once, as each write promises', { tags: ['slow'] }, async () => {

@@ -1,6 +1,7 @@
 import { seededPrng } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
 import { defineMap } from '../../src/index.ts'
+import { COPIES_PER_NODE } from '../forms.ts'
 import { CollectionWorld } from '../group/world.ts'
 import { alone, brief, collected, counted, fork, Numbers, trio } from './maps.ts'
 
@@ -63,7 +64,7 @@ describe('a Map with limits', () => {
     const resumed = events.map((event) => collected(map.watch({ since: JSON.parse(JSON.stringify(event.version)) })))
     await world.pass(10)
     expect(resumed).toEqual(events.map((_, i) => events.slice(i + 1)))
-    expect([counted(node, 'map_evicted'), counted(node, 'map_expired')]).toEqual([4, 0])
+    expect([counted(node, 'map_evicted'), counted(node, 'map_expired')]).toEqual([4 * COPIES_PER_NODE, 0])
   })
 
   it('takes a limit that a release adds, in steps, and keeps it until a release lifts it', { tags: ['slow'] }, async () => {

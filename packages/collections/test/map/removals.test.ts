@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { COPIES_PER_NODE } from '../forms.ts'
 import { CollectionWorld } from '../group/world.ts'
 import { alone, brief, collected, counted, trio } from './maps.ts'
 
@@ -73,7 +74,8 @@ describe('a large removal from a Map', () => {
       () => events.length > 0,
       () => 'the end of the lease',
     )
-    expect([events[0]?.type, events[0]?.entries.length, counted(nodes[0], 'map_expired')]).toEqual(['expire', 2_000, 2_000])
+    expect([events[0]?.type, events[0]?.entries.length]).toEqual(['expire', 2_000])
+    expect(counted(nodes[0], 'map_expired')).toBe(2_000 * COPIES_PER_NODE)
     heal()
     await world.until(
       () => leader.size >= 2_000,
