@@ -21,11 +21,11 @@ class Deployment extends SimulatedGroup<Journal> {
     this.warnings = warnings
   }
 
-  /** Starts members together, and waits until they know a leader. */
+  /** Starts members together, and waits until they are online. */
   async start(count: number, options: Options = {}): Promise<Member[]> {
     const members: Member[] = []
     for (let i = 0; i < count; i++) members.push(await this.add(options))
-    await this.run(Promise.all(members.map(({ group }) => group.when.leaderElected())))
+    await this.run(Promise.all(members.map(({ group }) => group.when.online())))
     return members
   }
 
@@ -145,7 +145,8 @@ describe('close()', () => {
     const [old] = await world.found(1)
     for (let i = 1; i < 200; i++) await world.run(old.group.execute('x'.repeat(10_000)))
     await world.pass('1s')
-    const [next] = (await world.start(1)) as [Member]
+    const next = await world.add()
+    await world.run(next.group.when.leaderElected())
     expect(await world.timed(old.groups.close({ timeout }))).toBeLessThan(timeout === '1s' ? 3_100 : 15_000)
     expect([next.machine.lines.length, world.warnings]).toEqual([lines, warnings])
   })
