@@ -87,7 +87,7 @@ const allBenches: readonly Bench[] = [
   sqlHttp,
   functions,
   coordination,
-  ...(settings.only === '' ? [] : [networkSize]), // it takes an hour
+  networkSize,
   original,
 ]
 const benches = allBenches.filter(({ title }) => title.toLowerCase().includes(settings.only))

@@ -9,13 +9,14 @@ import { sqlHandler } from '@mosaik/sqlite/http'
 import { openTestSql } from '@mosaik/sqlite/testing'
 import { LISTEN } from '../listen.ts'
 import { serveLoads } from './load.ts'
+import { PlainHrana } from './plain-hrana.ts'
 import { cpuSeconds, tell, told } from './role.ts'
 
 /** A replica or a database in memory, each with the handler, or a caller of the handler at `url`. */
 export type SqlHttpOptions =
   | { readonly as: 'replica'; readonly dataDir: string; readonly bootstrap: readonly string[] }
   | { readonly as: 'memory' }
-  | { readonly as: 'caller'; readonly url: string }
+  | { readonly as: 'libsql' | 'plain'; readonly url: string }
 
 interface Executes {
   execute(sql: string, args: (string | number)[]): Promise<unknown>
@@ -35,7 +36,10 @@ async function listen(client: SqlClient, addresses: readonly string[]): Promise<
 }
 
 async function open(options: SqlHttpOptions): Promise<Executes> {
-  if (options.as === 'caller') return createClient({ url: options.url, authToken: TOKEN, concurrency: 64 })
+  if ('url' in options) {
+    const { as, url } = options
+    return as === 'plain' ? new PlainHrana(url, TOKEN) : createClient({ url, authToken: TOKEN, concurrency: 64 })
+  }
   if (options.as === 'memory') {
     const client = openTestSql()
     await client.executeMultiple(SCHEMA)

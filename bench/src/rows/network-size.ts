@@ -3,7 +3,7 @@ import { type SimWorld, simWorld } from '@mosaik/node/testing'
 import { figure } from '../stats.ts'
 import { type Bench, progress } from '../table.ts'
 
-const SIZES = [30, 100, 300, 1_000]
+const SIZES = [30, 100, 300]
 /** The time in which every node renews its entry once. */
 const RENEWAL_MS = 150_000
 const WAVES = { count: 10, startMs: 2_000, overlapMs: 3_000, restMs: 25_000 }
@@ -125,10 +125,16 @@ async function* situations(size: number): AsyncGenerator<Cell> {
   yield* once('a crash is known to all', await network.measure(() => crash(network)))
 }
 
+function sizeOf(rows: string): number {
+  const size = Number(rows)
+  if (Number.isInteger(size) && size >= 10) return size
+  throw new Error(`--rows is '${rows}'; for this table, it must be a number of nodes, and at least 10`)
+}
+
 export const networkSize: Bench = {
   title: 'Network size, simulated',
   async run(settings) {
-    const sizes = SIZES.filter((size) => settings.rows === '' || settings.rows === String(size))
+    const sizes = settings.rows === '' ? SIZES : [sizeOf(settings.rows)]
     const rows: string[][] = []
     for (const size of sizes) {
       let row = 0

@@ -11,6 +11,7 @@ import { roomFor } from './groups/contenders.ts'
 
 const WORKLOADS = { write: 'inserts of 1 kB', read: 'point reads' }
 const CALLERS = [1, 64]
+const CLIENTS = { libsql: "libSQL's client", plain: '`node:http`' }
 const MAX_ADDED_MS = 0.6
 /** Number of each caller's calls of each workload before the measurement. V8 optimizes by counts, and not by time. */
 const WARM_CALLS = 10_000
@@ -30,15 +31,15 @@ async function warm(caller: Child, what: string): Promise<void> {
   while ((await counts(caller)).calls < goal) await rateOf(caller, what, 16, 1_000)
 }
 
-/** Returns the CPU time that the servers together spend on each call of one caller, ms. */
-async function cpuPerCall(servers: readonly Child[], caller: Child, what: string, ms: number): Promise<number> {
-  const used = async (): Promise<number> => (await Promise.all(servers.map(counts))).reduce((sum, { cpu }) => sum + cpu, 0)
+/** Returns the CPU time that the processes together spend on each call of `caller`, ms. */
+async function cpuPerCall(processes: readonly Child[], caller: Child, what: string, concurrency: number, ms: number): Promise<number> {
+  const used = async (): Promise<number> => (await Promise.all(processes.map(counts))).reduce((sum, { cpu }) => sum + cpu, 0)
   const before = { calls: (await counts(caller)).calls, cpu: await used() }
-  await rateOf(caller, what, 1, ms)
+  await rateOf(caller, what, concurrency, ms)
   return (1_000 * ((await used()) - before.cpu)) / ((await counts(caller)).calls - before.calls)
 }
 
-/** Starts the servers, and a caller of the first. */
+/** Starts the servers, and the callers of the first. */
 async function measure(context: Context, title: string, count: number): Promise<Figures> {
   const { current, runs, ms, wanted } = context
   await using stack = new AsyncDisposableStack()
@@ -52,29 +53,44 @@ async function measure(context: Context, title: string, count: number): Promise<
     servers.push(server)
     listening.push(await server.next('listening'))
   }
-  const callers = { direct: servers[0] as Child, http: launch({ as: 'caller', url: listening[0]?.url ?? '' }) }
-  await Promise.all([...servers, callers.http].map((child) => child.next('ready')))
+  const url = listening[0]?.url ?? ''
+  const callers = { direct: servers[0] as Child, libsql: launch({ as: 'libsql', url }), plain: launch({ as: 'plain', url }) }
+  await Promise.all([...servers, callers.libsql, callers.plain].map((child) => child.next('ready')))
   const all: Record<string, () => Promise<number>> = {}
   for (const what of Object.keys(WORKLOADS).filter((one) => wanted.some((name) => name.includes(one)))) {
     for (const [name, caller] of Object.entries(callers)) {
       await warm(caller, what)
       for (const each of CALLERS) all[`${name} ${what} ${each}`] = () => rateOf(caller, what, each, ms)
+      all[`cpu of ${name} ${what}`] = () => cpuPerCall([caller], caller, what, 64, ms)
     }
+    all[`cpu of replicas ${what}`] = () => cpuPerCall(servers, callers.libsql, what, 64, ms)
     all[`added ${what}`] = async () =>
-      (await cpuPerCall(servers, callers.http, what, ms)) - (await cpuPerCall(servers, callers.direct, what, ms))
+      (await cpuPerCall(servers, callers.libsql, what, 1, ms)) - (await cpuPerCall(servers, callers.direct, what, 1, ms))
   }
   return await alternate(title, runs, select(context, all))
+}
+
+function rateRows(what: string, title: string, callers: number): Row[] {
+  const load = `${title}, ${callers === 1 ? 'one caller' : `${callers} callers`}`
+  return Object.entries(CLIENTS).map(([client, label]) => ({
+    name: `${load}, with ${label} ÷ \`openSql\``,
+    ours: `${client} ${what} ${callers}`,
+    peer: `direct ${what} ${callers}`,
+    unit: '/s',
+  }))
 }
 
 const replicated: Section = {
   title: 'three replicas',
   rows: Object.entries(WORKLOADS).flatMap(([what, title]): Row[] => [
-    ...CALLERS.map((callers): Row => ({
-      name: `${title}, ${callers === 1 ? 'one caller' : `${callers} callers`}, over HTTP ÷ \`openSql\``,
-      ours: `http ${what} ${callers}`,
-      peer: `direct ${what} ${callers}`,
-      unit: '/s',
-    })),
+    ...CALLERS.flatMap((callers) => rateRows(what, title, callers)),
+    {
+      name: `${title}, CPU time of libSQL's client ÷ of the three replicas`,
+      ours: `cpu of libsql ${what}`,
+      peer: `cpu of replicas ${what}`,
+      unit: 'ms',
+    },
+    { name: `${title}, CPU time of the caller on \`node:http\``, ours: `cpu of plain ${what}`, unit: 'ms' },
     { name: `${title}, CPU time that HTTP adds on three replicas`, ours: `added ${what}`, unit: 'ms', goal: MAX_ADDED_MS },
   ]),
   run: (context) => measure(context, replicated.title, 3),
