@@ -91,7 +91,7 @@ async function play(scene: Scene, plans: readonly RestorePlan[]): Promise<number
   const edition = await bank.read(pod.sql)
   for (const name of SQL_REPLICAS) {
     const to = join(scene.directory, `${name}.db`)
-    await service.running.get(name)?.sql.group.backup?.({ to })
+    await service.running.get(name)?.sql.group.backup({ to })
     bank.judge(name, to, edition)
   }
   for (const name of [...service.running.keys()].toReversed()) await service.close(name)

@@ -6,6 +6,7 @@ import { checkedIntMode, SqlCalls, type SqlGroup } from './driver/calls.ts'
 import { SqlHandle } from './driver/client.ts'
 import { evictDeparted } from './driver/departures.ts'
 import { statementMachine } from './driver/machine.ts'
+import { REFUSED_REPLICA_CALLS } from './driver/replica-calls.ts'
 import type { SqlClient, SqlOptions } from './types.ts'
 
 /**
@@ -37,7 +38,8 @@ export function openSql(
   if (groups.isStandalone === true && joining.quorum === undefined) joining.replicas ??= 1
   const { endpoint } = groups
   const machine = statementMachine(endpoint.clock, endpoint.logger)
-  const group = groups.join({ ...joining, name, copy, timingInId: false, machine })
+  const group = groups.join({ ...joining, name, copy, timingInId: false, machine }) as SqlClient['group']
+  if (!copy) Object.assign(group, REFUSED_REPLICA_CALLS)
   const calls = new SqlCalls(group as SqlGroup, endpoint, intMode, copy)
   if (copy) withoutContext(() => evictDeparted(calls, endpoint, group, (wait) => discovery.events(wait)))
   if (copy) discardAbandoned(machine.staging, calls, endpoint, group)

@@ -63,8 +63,12 @@ export interface SqlTransaction extends Disposable {
  * the group. After `ERR_UNKNOWN` or `ERR_CLOSED`, a write may have been applied. Disposing of the client also closes its group.
  */
 export interface SqlClient extends AsyncDisposable {
-  /** The group. Only a member has all properties, such as `isLeader` and `backup`. */
+  /**
+   * The group. On a node without a copy, `backup`, `recover` and `upgrade` reject with `ERR_UNSUPPORTED`, and a member's other
+   * properties, such as `isLeader`, are absent.
+   */
   readonly group: RemoteGroup<never, never, unknown, unknown> &
+    Pick<Group<never, never, unknown, unknown>, 'backup' | 'recover' | 'upgrade'> &
     Partial<Omit<Group<never, never, unknown, unknown>, keyof RemoteGroup<never, never, unknown, unknown>>>
   readonly protocol: string
   readonly closed: boolean

@@ -27,7 +27,7 @@ async function runUntilKilled(dist: string, directory: string): Promise<void> {
   await sql.execute(note('checkpoint'))
   const transaction = await sql.transaction('write')
   await transaction.execute(note('commit'))
-  await sql.group.backup!({ to: join(directory, BACKUPS.sql) })
+  await sql.group.backup({ to: join(directory, BACKUPS.sql) })
   const backedUp = await data()
   if (sql.group.level === 6) await delay(3_000) // a further checkpoint stores the first page sum
 

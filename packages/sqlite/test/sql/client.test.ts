@@ -110,10 +110,24 @@ it('gives reads the virtual time, also in a transaction and in a machine of its 
 it('applies a write with a large result once, or not at all if the result cannot be sent', () =>
   onBoth(async (sql) => {
     expect((await column(sql, 'INSERT INTO t VALUES (NULL) RETURNING zeroblob(100000)'))[0].byteLength).toBe(100_000)
-    const isClient = sql.group.backup === undefined
+    const isClient = sql.group.isLeader === undefined
     if (isClient) expect(await codeOf(sql.execute('DELETE FROM t RETURNING zeroblob(17000000)'))).toBe('SQLITE_TOOBIG')
     expect(await column(sql, 'SELECT count(*) FROM t')).toEqual([1])
   }))
+
+it.each([
+  ['backup', 'mosaik backup'],
+  ['recover', 'mosaik group NAME recover'],
+  ['upgrade', 'mosaik group NAME upgrade'],
+])('group.%s() works on a replica, and names a command on a node without a copy', (method, command) =>
+  withPods(async ({ start }) => {
+    const [replica, client] = await start(1)
+    const options = method === 'backup' ? { to: join(temporary(), 'shop.db') } : {}
+    await replica.sql.group[method](options)
+    const refusal = { code: 'ERR_UNSUPPORTED', message: expect.stringContaining(`call it on a replica, or run ${command}`) }
+    await expect(client.sql.group[method](options)).rejects.toMatchObject(refusal)
+  }),
+)
 
 it('commits what a transaction has shown', () =>
   onBoth(async (sql) => {
