@@ -56,6 +56,13 @@ it('the repository installs from git and from a packed archive, and runs example
   await Promise.all([fromGit.runFirst(), fromArchive.runFirst()])
 })
 
+it('an install from git without scripts fails as docs/installing.md quotes', { timeout: 300_000 * TIME_FACTOR }, async () => {
+  const project = projects.create('no-scripts')
+  await project.run('npm', 'install', '--allow-git=root', '--ignore-scripts', repository)
+  const { code } = blocks.find((block) => block.page === 'docs/installing.md' && block.code.includes('ERR_MODULE_NOT_FOUND'))
+  await expect(project.runFirst()).rejects.toThrow(code.trim().replaceAll('…', realpathSync(project.path)))
+})
+
 describe('one layer alone', () => {
   const STREAMS = ['core', 'discovery', 'libp2p', 'streams']
   const clone = join(projects.path, 'my projects/mosaik')

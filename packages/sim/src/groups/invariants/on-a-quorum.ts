@@ -11,7 +11,7 @@ import { configurationOf, type SeenEntry, type GroupOracle } from '../world/orac
  */
 export const onAQuorum: MemberInvariant = {
   name: 'committed-by-a-majority',
-  rule: 'a minority commits nothing, and a success is in the stores of a majority of the voters (docs/consistency.md, promise 4 and "edges")',
+  rule: 'a minority commits nothing, and a success is in the stores of a majority of the voters (docs/consistency.md, promise 4)',
   watch: (sim, fail) => ({
     onCommit: (run, entry, known) => {
       // Skip a lineage's first (`founding`) entry and the entries inherited from its parent. They are not committed by
