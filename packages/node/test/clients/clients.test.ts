@@ -18,7 +18,7 @@ it('is not ready as a client until a replica serves it, and says why', async () 
     const client = await world.node('shop', { client: true, logger: false })
     const flags = client.database('shop').writer(Flags)
     await new Promise((resolve) => world.clock.after(20_000, resolve))
-    expect(client.whyNotReady()).toEqual([expect.stringMatching(/^database shop: no replica is known/)])
+    expect(client.whyNotReady()).toEqual([expect.stringMatching(/^database shop: no replica is known.*mosaik doctor/)])
 
     const replica = await world.node('shop', { bootstrap: client.local.addresses })
     await replica.database('shop').writer(Flags).insert('beta', true)
