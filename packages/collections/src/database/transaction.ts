@@ -1,7 +1,7 @@
 import { MosaikError } from '@mosaik/core'
 import { callSite, check, warnUnknownOptions } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
-import { HandlerJob, type JobAttempt, reportedResult, runningAttempt } from '../kinds/work-queue/driver/attempt.ts'
+import { HandlerJob, type JobAttempt, reportedResult } from '../kinds/work-queue/driver/attempt.ts'
 import { GrantedLock } from '../kinds/locks/requests.ts'
 import type { LocalCopy } from '../host/local-copy.ts'
 import type { Attempt, Drafts, TransactionPart } from '../transactions/transaction-attempt.ts'
@@ -35,11 +35,11 @@ export class DatabaseTransactions {
     const completions = new Completions()
     let isDraining = false
     try {
-      const running = this.#runner.run({
+      const committed = await this.#runner.run({
         options,
         site: callSite(this.run, this.#database.clock),
         body: (drafts) => {
-          completions.beginRun(drafts)
+          completions.beginRun()
           isDraining = false
           return body(this.#view(drafts, completions, () => (isDraining = true)))
         },
@@ -48,8 +48,6 @@ export class DatabaseTransactions {
           return this.#commitBehind(isRetry ? [] : maps, { parts, isDraining }, limits)
         },
       })
-      if (completions.isStopped) this.#awaitedByCaller(completions)
-      const committed = await running
       completions.committed()
       completions.end()
       return committed
@@ -59,12 +57,6 @@ export class DatabaseTransactions {
       else completions.end()
       throw error
     }
-  }
-
-  /** A body that waits for a key may yet complete the job of the handler that has started it. */
-  #awaitedByCaller(completions: Completions): void {
-    const attempt = runningAttempt.getStore()
-    if (attempt?.registration.replica.host === this.#database.host && !attempt.isEnding) completions.note(attempt, 'omitted')
   }
 
   /** Commits after the writes that the `StarvationGuard` of these Maps is delaying, since those were called first. */
@@ -113,13 +105,14 @@ export class DatabaseTransactions {
         if (completions.has(attempt))
           throw invalid(`the transaction completes the job ${JSON.stringify(job.id)} twice; call tx.complete once`)
         if (attempt.isEnding && !completions.isAwaitedBy(attempt)) throw new MosaikError('ERR_LEASE_LOST', attemptEnded(job.id))
-        completions.note(attempt, 'tried')
+        // An invalid result fails the attempt too, like any other rejection from here on.
+        completions.note(attempt, false)
         const { results } = reportedResult(job, result, registration.replica.machine.state.queue.elements)
         // What the worker has to report, such as progress or a timeout, must reach the log first.
         attempt.reportProgress()
         void registration.reported()
         drafts.add(replica, { method: 'report', args: registration.reportArguments([[job.id, job.serial, 'complete', results]], []) }, true)
-        completions.note(attempt, 'completed')
+        completions.note(attempt, true)
       },
     }
   }
@@ -137,46 +130,36 @@ export class DatabaseTransactions {
   }
 }
 
-/** How far one run of a body has come with `tx.complete` for a job. */
-type Completion = 'omitted' | 'tried' | 'completed'
-
 /** Tracks the job attempts that a transaction completes with `tx.complete`, and makes them wait for the transaction's outcome. */
 class Completions {
-  /** The job attempts that wait for the transaction, each with what the latest run of the body has done. */
-  #attempts: Map<JobAttempt, Completion> | undefined
-  #latestRun: Drafts | undefined
+  /** The job attempts that any run of the body has passed to `tx.complete`, each with whether the latest run has completed it. */
+  #attempts: Map<JobAttempt, boolean> | undefined
   #ended: PromiseWithResolvers<void> | undefined
 
-  /** Whether the latest run was stopped for a key, so that it is unknown which jobs it would have completed. */
-  get isStopped(): boolean {
-    return this.#latestRun?.isStopped === true
-  }
-
-  beginRun(run: Drafts): void {
-    this.#latestRun = run
-    this.#attempts?.forEach((_, attempt, all) => all.set(attempt, 'omitted'))
+  beginRun(): void {
+    this.#attempts?.forEach((_, attempt, all) => all.set(attempt, false))
   }
 
   has(attempt: JobAttempt): boolean {
-    return this.#attempts?.get(attempt) === 'completed'
+    return this.#attempts?.get(attempt) === true
   }
 
   isAwaitedBy(attempt: JobAttempt): boolean {
     return this.#attempts?.has(attempt) === true
   }
 
-  note(attempt: JobAttempt, completion: Completion): void {
-    ;(this.#attempts ??= new Map()).set(attempt, completion)
+  note(attempt: JobAttempt, isCompleted: boolean): void {
+    ;(this.#attempts ??= new Map()).set(attempt, isCompleted)
     ;(attempt.transactions ??= new Set()).add((this.#ended ??= Promise.withResolvers()).promise)
   }
 
   committed(): void {
-    this.#attempts?.forEach((completion, attempt) => (attempt.hasCommitted ||= completion === 'completed'))
+    this.#attempts?.forEach((isCompleted, attempt) => (attempt.hasCommitted ||= isCompleted))
   }
 
   /** A handler that ignores the error must not complete its job without the writes. */
   rejected(error: unknown): void {
-    for (const [attempt, completion] of this.#attempts ?? []) if (completion !== 'omitted' || this.isStopped) attempt.rejection = { error }
+    for (const attempt of this.#attempts?.keys() ?? []) attempt.rejection = { error }
   }
 
   /** Resolves when the state shows whether a transaction that was given up has committed. */

@@ -24,8 +24,6 @@ export interface TransactionPart {
 
 /** Collects what the body of a transaction does. The methods throw once the body has returned. */
 export interface Drafts {
-  /** See `Attempt.isStopped`. It is known once the body has ended. */
-  readonly isStopped: boolean
   ofMap<K, V>(replica: LocalCopy<MapEntries<K, V>>, contention: Contention<K, V>): MapDraft<K, V>
   /** Adds a command of another kind than a Map. With `isFirst`, it precedes the others. Throws `ERR_INVALID_DATUM`. */
   add(replica: LocalCopy<unknown>, command: CollectionCommand, isFirst?: boolean): void

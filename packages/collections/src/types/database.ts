@@ -121,8 +121,8 @@ export interface Transaction {
   /**
    * Completes the job in the same log entry, so the transaction's writes happen exactly once unless the database forks. If
    * this attempt is no longer the active one, the transaction rejects with `ERR_LEASE_LOST`. After the commit, what the
-   * handler returns or throws is ignored. If the transaction rejects, the attempt fails even if the handler returns, unless another
-   * transaction completes the job.
+   * handler returns or throws is ignored. If the transaction rejects after this call, the attempt fails even if the handler
+   * returns, unless another transaction completes the job.
    */
   complete<R>(job: RunningJob<unknown, R>, result?: NoInfer<R>): void
   /**

@@ -188,14 +188,37 @@ it(
 it.each([
   ['is not awaited', 1, (start) => void start().catch(() => {})],
   ['times out, which the handler catches', 2, (start, job) => start(job.attempt === 1 ? { timeout: 0 } : {}).catch(() => {})],
-])('a job keeps the writes of a transaction that has to fetch a key before tx.complete, and %s', (_, attempt, run) =>
+])('a job keeps the writes of a transaction that has to fetch a key after tx.complete, and %s', (_, attempt, run) =>
   withClients(async (world) => {
     await world.replicas()
     const pod = await world.client()
     const [mails, orders] = [pod.writer(Mails, REMOTE), pod.writer(Orders, REMOTE)]
-    const body = (tx, job) => [tx.in(orders).insert('n', (tx.in(orders).get('n') ?? 0) + 1), tx.complete(job, job.attempt)]
+    const body = (tx, job) => [tx.complete(job, job.attempt), tx.in(orders).insert('n', (tx.in(orders).get('n') ?? 0) + 1)]
     mails.work((job) => run((options) => pod.transaction((tx) => body(tx, job), options), job))
     const result = await mails.result((await mails.add(1, { attempts: 2 })).id)
     expect([result, await orders.fetch('n')]).toEqual([attempt, 1])
   })(),
+)
+
+it(
+  "a handler's transactions without tx.complete neither delay nor fail its job",
+  withClients(async (world) => {
+    await world.replicas()
+    const pod = await world.client()
+    const [mails, orders] = [pod.writer(Mails, REMOTE), pod.writer(Orders, REMOTE)]
+    const count = (options) => pod.transaction((tx) => tx.in(orders).insert('n', (tx.in(orders).get('n') ?? 0) + 1), options)
+    let isDone = false
+    let flushing
+    async function flush() {
+      while (!isDone) await count()
+    }
+    mails.work(async (job) => {
+      await expect(count({ timeout: 0 })).rejects.toThrow()
+      flushing = flush()
+      return job.attempt
+    })
+    expect(await mails.result((await mails.add(1)).id)).toBe(1)
+    isDone = true
+    await flushing
+  }),
 )

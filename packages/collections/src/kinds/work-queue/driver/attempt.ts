@@ -1,4 +1,3 @@
-import { AsyncLocalStorage } from 'node:async_hooks'
 import { decodeCanonical, type Duration, MosaikError } from '@mosaik/core'
 import { canonicalBounded, check, renderError } from '@mosaik/core/internal'
 import type { Job } from '../logic/job.ts'
@@ -16,9 +15,6 @@ const RESULT_LIMITS = { depth: 27 }
 
 /** What the errors of `RunningJob.fatal` and `RunningJob.postpone` ask for. A number is the delay, ms. */
 const requests = new WeakMap<object, 'fatal' | number>()
-
-/** The attempt whose handler is running. Only a client sets it, since its transactions may stop before they reach `tx.complete`. */
-export const runningAttempt: AsyncLocalStorage<JobAttempt> = new AsyncLocalStorage()
 
 export function requestOf(error: unknown): 'fatal' | number | undefined {
   return requests.get(error as object)

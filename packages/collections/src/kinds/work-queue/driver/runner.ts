@@ -7,7 +7,7 @@ import type { WorkQueueState } from '../machine/state.ts'
 import type { RunningJob, WorkOptions } from '../types.ts'
 import { isOutOfRoom } from '../../../host/memory-budget.ts'
 import type { LocalCopy } from '../../../host/local-copy.ts'
-import { HandlerJob, JobAttempt, reportedResult, requestOf, runningAttempt } from './attempt.ts'
+import { HandlerJob, JobAttempt, reportedResult, requestOf } from './attempt.ts'
 import type { Registration } from './registration.ts'
 import { traceRun } from './tracing.ts'
 
@@ -44,9 +44,12 @@ export class AttemptRunner {
   #hasRejected = false
   #hasLackedRoom = false
   /** Calls the handler in the context of `work`. */
-  readonly #start = bindContext((attempt: JobAttempt, handlerJob: RunningJob<unknown>) => {
-    if (this.#init.replica.log.client === undefined) return this.#callHandler(attempt.job, handlerJob)
-    return runningAttempt.run(attempt, () => this.#callHandler(attempt.job, handlerJob))
+  readonly #start = bindContext((job: Job, handlerJob: RunningJob<unknown>) => {
+    const { replica, handler } = this.#init
+    const { memory } = replica.host
+    if (memory.isFull(replica.log)) return memory.jobCredit.run(() => traceRun(replica, job, handler, handlerJob))
+    memory.jobCredit.earn(Infinity)
+    return traceRun(replica, job, handler, handlerJob)
   })
   /** Aborts a handler's signal, so that its listeners run in the context of `work`. */
   readonly #abortHandler = bindContext((attempt: JobAttempt, reason: Error) => attempt.controller.abort(reason))
@@ -78,7 +81,7 @@ export class AttemptRunner {
     let result: unknown
     try {
       attempt.handlerJob = new HandlerJob(attempt, data.copy(job.spec.data), this.#onProgress)
-      result = await this.#start(attempt, attempt.handlerJob)
+      result = await this.#start(job, attempt.handlerJob)
     } catch (error) {
       return this.#conclude(attempt, () => this.#onThrown(attempt, error))
     }
@@ -86,14 +89,6 @@ export class AttemptRunner {
       if (attempt.rejection === undefined) this.#complete(attempt, result)
       else this.#onThrown(attempt, attempt.rejection.error)
     })
-  }
-
-  #callHandler(job: Job, handlerJob: RunningJob<unknown>): unknown {
-    const { replica, handler } = this.#init
-    const { memory } = replica.host
-    if (memory.isFull(replica.log)) return memory.jobCredit.run(() => traceRun(replica, job, handler, handlerJob))
-    memory.jobCredit.earn(Infinity)
-    return traceRun(replica, job, handler, handlerJob)
   }
 
   /** Calls `report` for a handler that has ended, unless the attempt has ended in another way. */
