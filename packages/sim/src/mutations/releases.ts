@@ -46,7 +46,7 @@ export const RELEASES_FAULTS: readonly Fault[] = [
     file: 'raft/src/driver/member/life.ts',
     find: '.then(() => this.#start())',
     replacement: '.then(() => {})',
-    invariant: 'rollouts-finish',
+    invariant: 'majority-writes',
     seed: 3,
   },
   {

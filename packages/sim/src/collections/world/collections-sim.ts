@@ -124,11 +124,21 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
     const options = { consensus: consensusOf(this.plan), storage: this.store, ...(!this.mayWrite && { preference: 'observer' as const }) }
     const database = (this.database = openDatabase(collections, definition.name, options))
     admitNumbered(this.group, this)
+    this.#noteClose()
     if (this.plan.index === 0) {
       this.joinOrders(database)
       this.#sim.related?.watch(database)
     }
     return this.mayWrite ? database.writer(definition) : database.reader(definition)
+  }
+
+  #noteClose(): void {
+    const { group, proc } = this
+    const close = group.close.bind(group)
+    group.close = (...args) => {
+      proc.groupClosedAt = this.#sim.now
+      return close(...args)
+    }
   }
 
   protected joinOrders(database: Database): void {

@@ -165,6 +165,8 @@ const LEAVE_MS = 6_000
 const LEAVE_FORCED_MS = 9_000
 /** Time that a close gives the running handlers of jobs, in ms. */
 const HANDLERS_MS = 4_000
+/** Time for which a database without a leader then tries to end its workers and its lease, in ms. */
+const RELEASE_MS = 2_000
 
 /** Makes a process leave gracefully, and resolves when it has left. */
 export async function leaveMember(sim: MembersSim, proc: MemberProcess): Promise<void> {
@@ -172,8 +174,10 @@ export async function leaveMember(sim: MembersSim, proc: MemberProcess): Promise
   proc.state = 'leaving'
   const since = sim.now
   await proc.top.close()
-  // The group begins to close when the running handlers have ended, or their time is over.
-  const took = sim.now - since - Math.min(HANDLERS_MS, Math.max(0, proc.handledUntil - since))
+  // The group begins to close after the running handlers, the workers and the lease have ended, or their time is over.
+  const handling = Math.min(HANDLERS_MS, Math.max(0, proc.handledUntil - since))
+  const releasing = Math.min(RELEASE_MS, Math.max(0, proc.groupClosedAt - since - handling))
+  const took = sim.now - since - handling - releasing
   if (took > (sim.oracles.some(({ isForced }) => isForced) ? LEAVE_FORCED_MS : LEAVE_MS))
     sim.fail(
       'everything-settles',

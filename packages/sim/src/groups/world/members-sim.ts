@@ -69,6 +69,8 @@ export class MemberProcess {
   pausedMs = 0
   /** When the last handler of a job has ended, or `Infinity` while one runs. */
   handledUntil = 0
+  /** When the process last began to close a database's group. */
+  groupClosedAt = 0
   /** Resolves when the process has ended. */
   readonly over: Promise<void>
   #end!: () => void
