@@ -302,5 +302,6 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     replacement: 'if (isShutOut(s)) s.bootstrap.startedAt',
     invariant: 'one-holder',
     seed: 30036,
+    from: 30_001,
   },
 ]
