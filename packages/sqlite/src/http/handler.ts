@@ -48,7 +48,8 @@ const UNAUTHORIZED = 'the request has no valid token; give the client its authTo
 
 /**
  * Returns a request handler for `node:http` or Express that serves the database of `client` with libSQL's protocol, Hrana 2 and 3
- * in JSON. It passes other paths to `next`, or responds with 404 if there is no `next`. Throws `ERR_INVALID_OPTION`.
+ * in JSON. It passes other paths to `next`, or responds with 404 if there is no `next`. A request for `/dump` with a valid token
+ * always gets 404. Throws `ERR_INVALID_OPTION`.
  *
  * `client` comes from `openSql` or `openTestSql`. The callers share no state with it, or with each other. A balancer in front of
  * several handlers needs no affinity, but must not repeat a POST.
@@ -66,8 +67,11 @@ export function sqlHandler(
   const bodies = new Bodies(clock, service.room, (start) => service.refuse(start))
   return (request, response, next) => {
     const { method, url = '', headers } = request
-    const route = ROUTES.get(url.split('?', 1)[0] as string)
-    if (route === undefined && next !== undefined) return next()
+    const path = url.split('?', 1)[0] as string
+    const route = ROUTES.get(path)
+    // The token tells Turso's shell from the callers of an application's own `/dump`.
+    const isDumpOfDatabase = path === '/dump' && isAuthorized(headers.authorization)
+    if (route === undefined && next !== undefined && !isDumpOfDatabase) return next()
     const send = (reply: Reply, more?: Record<string, string>): void => bodies.send(request, response, reply, { ...HEADERS, ...more })
     const refuse = (status: number, code: string, message: string, more?: Record<string, string>): void =>
       send(refusalOf(new ProtocolError(code, message, status)), more)

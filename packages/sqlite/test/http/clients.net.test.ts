@@ -77,6 +77,16 @@ it('/dump names mosaik backup, and fails in a client that ignores its status but
   expect(() => gunzipSync(body)).toThrow('unexpected end of file')
 })
 
+it("/dump goes to the next handler of Express only without the handler's token", async () => {
+  const url = await serve(express().use(handler(), (_, response) => response.end('next')))
+  const get = async (path: string, headers = {}) => await (await fetch(url + path, { headers })).text()
+  const authorized = { authorization: `Bearer ${token}` }
+  expect(await get('/dump', authorized)).toContain('mosaik backup')
+  expect(await get('/dump')).toBe('next')
+  expect(await get('/dump', { authorization: 'Bearer the token of the application' })).toBe('next')
+  for (const path of ['/orders', '/orders/dump', '/orders?from=/dump']) expect(await get(path, authorized)).toBe('next')
+})
+
 it('a client that sends too much still gets its refusal', async () => {
   const url = await serve(handler())
   const insert = (authToken: string) => createClient({ url, authToken }).execute('SELECT ?', ['x'.repeat(17 * 2 ** 20)])
