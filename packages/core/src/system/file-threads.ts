@@ -118,8 +118,11 @@ class FileThread {
 
 let threads: FileThread[] = []
 let starting: Promise<void> | undefined
-/** Deno's threads do not share file descriptors. */
-let canStart = process.versions['deno'] === undefined
+/**
+ * Deno's threads do not share file descriptors. Node's permission model does not apply in these threads, so they would write a
+ * store that the main thread cannot open again.
+ */
+let canStart = process.versions['deno'] === undefined && process.permission === undefined
 
 async function startThread(): Promise<void> {
   try {

@@ -129,6 +129,16 @@ describe('a data directory', () => {
     expect(String(stderr)).toContain('run without --permission')
   })
 
+  it("is refused under Node's permission model, also if threads are allowed", () => {
+    using dataDir = temporary()
+    const program = `import { createNetwork } from '@mosaik/node'
+      await using network = await createNetwork('data', { listen: [], dataDir: process.argv[1] })`
+    const permissions = ['--permission', '--allow-fs-read=*', '--allow-fs-write=*', '--allow-worker']
+    const args = [...permissions, '--conditions=@mosaik/source', '--input-type=module', '--eval', program, dataDir.path]
+    const { stderr } = spawnSync(process.execPath, args, { cwd: import.meta.dirname })
+    expect(String(stderr)).toContain('run without --permission')
+  })
+
   it('does not write down a key that the program gives', async () => {
     using dataDir = temporary()
     const secretKey = generateSecretKey()
