@@ -174,7 +174,8 @@ it('keeps the good file if a namesake with the same key has failed', async () =>
   expect(await mosaik(command)).toHaveLength(2)
   const good = readFileSync(path('ledgers.gz'))
   await expect(failing.execute({})).rejects.toThrow()
-  await expect.poll(() => network.groups.failures(), { timeout: 20_000 }).toHaveLength(1)
+  // The node may still serve its cached report from before the failure.
+  await expect.poll(() => mosaik(['ls', 'groups']), { timeout: 20_000 }).toContainEqual(expect.objectContaining({ health: 'failed' }))
   await expect(mosaik(command)).rejects.toThrow(/incomplete.*\n.*group ledger: .*has failed on/)
   expect(readFileSync(path('ledgers.gz'))).toEqual(good)
 })
