@@ -132,7 +132,7 @@ it('keeps the good file without the key, with a wrong one, and once a group has 
     incomplete(/group sql: .* another key/),
   )
   await expect(failing.execute({})).rejects.toThrow()
-  await expect.poll(() => network.groups.failures(), { timeout: 20_000 }).toHaveLength(1)
+  await expect.poll(() => mosaik(['ls', 'groups']), { timeout: 20_000 }).toContainEqual(expect.objectContaining({ health: 'failed' }))
   await expect(mosaik(['backup', file, ...KEY])).rejects.toMatchObject(incomplete(/group ledger: .*has failed on/))
   expect(readFileSync(file)).toEqual(good)
   expect(await mosaik(['restore', `${file}.incomplete`, '--check'])).toMatchObject([{ name: 'prices' }, { name: 'sql' }])

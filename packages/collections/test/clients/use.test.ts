@@ -208,7 +208,7 @@ it(
     const [mails, orders] = [pod.writer(Mails, REMOTE), pod.writer(Orders, REMOTE)]
     const count = (options) => pod.transaction((tx) => tx.in(orders).insert('n', (tx.in(orders).get('n') ?? 0) + 1), options)
     let isDone = false
-    let flushing
+    let flushing = Promise.resolve()
     async function flush() {
       while (!isDone) await count()
     }
