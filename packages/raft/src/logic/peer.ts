@@ -101,6 +101,11 @@ export class Peer {
     this.lastContactAt = now
   }
 
+  /** When the peer's last response arrived. For a beat in a quiescent group, `lastContactAt` is the earlier time at which it was sent. */
+  get heardAt(): number {
+    return Math.max(this.lastContactAt, this.idleBeat?.ackedAt ?? -Infinity)
+  }
+
   get isLeaving(): boolean {
     return this.leavingSince !== undefined
   }

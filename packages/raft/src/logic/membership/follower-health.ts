@@ -30,8 +30,7 @@ export function isSilent(s: State, peer: Peer): boolean {
   // The case applies while the peer has acknowledged no entry (`match === 0`) and the leader is waiting for its
   // response (`isProbed`).
   const ofBond = peer.progress?.match === 0 && peer.isProbed ? bondSilence(s, peer) : 0
-  const heardAt = Math.max(peer.lastContactAt, peer.idleBeat?.ackedAt ?? -Infinity)
-  return Math.max(s.now - heardAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
+  return Math.max(s.now - peer.heardAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
 }
 
 /** Returns how long a peer's bond has been silent, in ms. `s.heard` also counts the round trip of the last beat. */
