@@ -50,6 +50,6 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     find: '|| q.placeKey(job) !== key) q.remove(key)',
     replacement: ') q.remove(key)',
     invariant: 'derived-entries',
-    seed: 14,
+    seed: 38,
   },
 ]

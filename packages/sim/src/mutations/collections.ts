@@ -64,7 +64,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'toInclusive ? afterPriority(to) : priorityText(to)',
     replacement: 'afterPriority(to)',
     invariant: 'as-a-plain-one',
-    seed: 44,
+    seed: 29,
   },
   {
     name: 'removed-entry-keeps-priority',
@@ -250,7 +250,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'this.#shared(wanted.lineage, here.lineage)',
     replacement: 'Infinity',
     invariant: 'versions-are-reached',
-    seed: 44,
+    seed: 87,
   },
   {
     name: 'online-before-caught-up',

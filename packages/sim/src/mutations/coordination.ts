@@ -191,7 +191,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
     find: "registration.giveBack(job, 'closing')",
     replacement: 'return',
     invariant: 'leases-end',
-    seed: 46,
+    seed: 22,
   },
   {
     name: 'blocking-job-moves-on',

@@ -136,7 +136,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     find: 'return to.index - from.index',
     replacement: 'return to.index - from.index - ((this.passed = (this.passed ?? 0) + 1) === 1 ? 1 : 0)',
     invariant: 'every-item-is-counted',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'close-does-not-drain',
@@ -208,7 +208,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     find: 'return void this.#syncThenConnect(delay)\n    this.#connectIn(',
     replacement: 'return void this.#syncThenConnect(delay)\n    if (!this.#lost) this.#connectIn(',
     invariant: 'pairs-connect-once',
-    seed: 6,
+    seed: 10,
   },
   {
     name: 'producer-gauge-only-grows',
@@ -224,7 +224,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     find: 'if (this.#backlog.waiting < before) this.#host.onRoom()',
     replacement: '',
     invariant: 'sends-wait-for-room-only',
-    seed: 4,
+    seed: 27,
   },
   {
     name: 'last-credited-item-sent-again',

@@ -72,7 +72,7 @@ export const RELEASES_FAULTS: readonly Fault[] = [
     find: 's.recovery.isForced ? quorum :',
     replacement: 'true ? quorum :',
     invariant: 'one-lineage',
-    seed: 77,
+    seed: 14,
   },
   {
     name: 'existing-is-ignored',
