@@ -87,7 +87,7 @@ export const MAP_FAULTS: readonly Fault[] = [
     find: 'group.leadership.beforeCalls = () => this.#ticksAhead()',
     replacement: '',
     invariant: 'never-early',
-    seed: 188,
+    seed: 59,
   },
   {
     name: 'leased-entries-stay-lost',
