@@ -301,7 +301,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     find: 'if (isShutOut(s) || s.bootstrap.signOfData !== undefined) s.bootstrap.startedAt',
     replacement: 'if (isShutOut(s)) s.bootstrap.startedAt',
     invariant: 'one-holder',
-    seed: 30036,
+    seed: 30503,
     from: 30_001,
   },
 ]
