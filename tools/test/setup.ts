@@ -3,7 +3,7 @@ import { readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { format } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, afterEach } from 'vitest'
 
 // tools/oldest-node.ts sets this variable, so that its run cannot pass on the Node that the workspace pins.

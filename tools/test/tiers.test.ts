@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import config from '../../vitest.workspace.ts'
 import { PARTS, textOf } from '../campaign/parts.ts'
@@ -56,8 +56,8 @@ describe('the tiers', () => {
     expect(matching(sources, /\b(?:it|test|describe)\.(?:skipIf\(|fails\(|runIf\((?!\s*canRun))/)).toEqual([])
   })
 
-  it('seed their property tests', () => {
-    expect(fc.sample(fc.string(), 20)).toEqual(fc.sample(fc.string(), 20))
+  it('seed their property tests', async () => {
+    expect(await fc.sample(fc.string(), 20)).toEqual(await fc.sample(fc.string(), 20))
   })
 
   it('are run by CI with the static checks, except the campaign', () => {

@@ -1,5 +1,5 @@
 import type { CollectionEntry, EntryKind } from '@mosaik/collections/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { lstatSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -63,7 +63,7 @@ describe.each(FORMATS)('an export as %s', (format) => {
     { tags: ['slow'] },
     async (kind) => {
       await fc.assert(
-        fc.asyncProperty(entriesOf(kind), fc.constantFrom('file', `file.${format}`), async (entries, name) => {
+        fc.property(entriesOf(kind), fc.constantFrom('file', `file.${format}`), async (entries, name) => {
           const file = [...exportLines(entries, KIND_ADAPTERS[kind].fields, format)].join('')
           expect((await read(file, { kind, name })).entries).toStrictEqual(entries)
           expect(file).not.toMatch(/(?!\n)[\p{Cc}\u2028\u202e]/u)

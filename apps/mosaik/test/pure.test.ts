@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -36,8 +36,8 @@ describe('values', () => {
     ),
   })).value // prettier-ignore
 
-  it('of any type survive conversion to JSON', () => {
-    fc.assert(
+  it('of any type survive conversion to JSON', async () => {
+    await fc.assert(
       fc.property(value, (given) => {
         expect(parseJson(JSON.stringify(toJson(given)))).toEqual(given)
       }),

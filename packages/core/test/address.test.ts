@@ -1,5 +1,5 @@
 import { isAddress, joinAddress, peerIdOf, secretKey, splitAddress } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { caught } from './support/caught.ts'
 
@@ -51,7 +51,7 @@ describe('isAddress', () => {
     null,
     undefined,
   ])('not %s', (text) => expect(isAddress(text)).toBe(false))
-  test('returns quickly for any input', () => {
-    fc.assert(fc.property(fc.string({ maxLength: 2000, unit: fc.constantFrom('/', 'a', ' ') }), (text) => void isAddress(text)))
+  test('returns quickly for any input', async () => {
+    await fc.assert(fc.property(fc.string({ maxLength: 2000, unit: fc.constantFrom('/', 'a', ' ') }), (text) => void isAddress(text)))
   })
 })

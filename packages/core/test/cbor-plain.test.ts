@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unicodeText } from '../../../tools/test/unicode-text.ts'
 import { sized } from '../../../tools/test/time.ts'
@@ -38,7 +38,7 @@ const hex = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).
 /** Decodes bytes with the general decoder instead of the fast path. */
 const general = (bytes: Uint8Array): unknown => (scanCbor(bytes, { depth: 64 }) === undefined ? decodeCbor(bytes) : OTHER)
 
-test('states that members of different versions compare have the bytes of the first release (property)', { tags: ['slow'] }, () => {
+test('states that members of different versions compare have the bytes of the first release (property)', { tags: ['slow'] }, async () => {
   class Order {
     readonly id = 2n ** 40n
   }
@@ -47,7 +47,7 @@ test('states that members of different versions compare have the bytes of the fi
     expect(hex(codec.encode(value))).toBe(hex(encodeCbor(value)))
   }
   const some = fc.anything({ withBigInt: true, withDate: true, withMap: true, withSet: true, withTypedArray: true, maxDepth: 3 })
-  fc.assert(fc.property(some, judge), { numRuns: 1000 })
+  await fc.assert(fc.property(some, judge), { numRuns: 1000 })
   const list = class List extends Array<unknown> {}.from([1, new Order()] as unknown[])
   const lossy = [
     new (class Done {})(),
@@ -60,8 +60,8 @@ test('states that members of different versions compare have the bytes of the fi
 })
 
 describe('the fast path', () => {
-  test('writes what cbor-x writes, and reads what cbor-x reads (property)', { tags: ['slow'] }, () => {
-    fc.assert(
+  test('writes what cbor-x writes, and reads what cbor-x reads (property)', { tags: ['slow'] }, async () => {
+    await fc.assert(
       fc.property(plain, (value) => {
         const bytes = encodePlain(value)
         expect(hex(bytes)).toBe(hex(encodeCbor(value)))
@@ -71,14 +71,14 @@ describe('the fast path', () => {
     )
   })
 
-  test('agrees with the general decoder on invalid and mutated bytes (property)', { tags: ['slow'] }, () => {
+  test('agrees with the general decoder on invalid and mutated bytes (property)', { tags: ['slow'] }, async () => {
     const judge = (bytes: Uint8Array): void => {
       const value = decodePlain(bytes)
       if (value !== OTHER) expect(value).toEqual(general(bytes))
     }
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), judge), { numRuns: sized(5_000, 20_000) })
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), judge), { numRuns: sized(5_000, 20_000) })
     const change = fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 }))
-    fc.assert(
+    await fc.assert(
       fc.property(plain, fc.array(change, { minLength: 1, maxLength: 3 }), (value, changes) => {
         const bytes = Uint8Array.from(encodePlain(value) ?? [])
         for (const [at, to] of changes) if (bytes.length > 0) bytes[at % bytes.length] = to
@@ -184,10 +184,10 @@ describe('the fast path', () => {
   })
 })
 
-test('field names have the same bytes whatever the previous value had in their place (property)', { tags: ['slow'] }, () => {
+test('field names have the same bytes whatever the previous value had in their place (property)', { tags: ['slow'] }, async () => {
   const name = fc.constantFrom('', 'a', 'b', 'bé', 'é', '0', 'elevenchars', 'twelve chars', '€€€', 'elevenchar€')
   const row = fc.array(fc.tuple(name, fc.oneof(fc.nat(), fc.string({ maxLength: 900, size: 'max' }))), { maxLength: 5 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(row, { minLength: 20, maxLength: 40 }), (rows) => {
       const values = rows.flatMap((fields) => [Object.fromEntries(fields), Object.fromEntries(fields)])
       expect(values.map((value) => encodePlain(value)).map(hex)).toEqual(values.map((value) => hex(encodeCbor(value))))

@@ -12,7 +12,7 @@ import {
   verify,
 } from '@mosaik/core'
 import type { PeerId, SecretKey } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { caught } from './support/caught.ts'
 
@@ -99,8 +99,8 @@ describe('peer ids', () => {
     expect(caught(() => peerIdFromPublicKey(new Uint8Array(31))).code).toBe('ERR_INVALID_OPTION')
   })
 
-  test('one text per key', () => {
-    fc.assert(
+  test('one text per key', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), (publicKey) => {
         const id = peerIdFromPublicKey(publicKey)
         expect(isPeerId(id)).toBe(true)
@@ -115,8 +115,8 @@ describe('signatures', () => {
   const key = secretKey('signer')
   const id = peerIdOf(key)
 
-  test('verify only for the same bytes and peer', () => {
-    fc.assert(
+  test('verify only for the same bytes and peer', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 100 }), fc.nat(), fc.integer({ min: 0, max: 7 }), (bytes, where, bit) => {
         const signature = signWith(key, bytes)
         expect(signature.constructor).toBe(Uint8Array)

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MosaikError } from '@mosaik/core'
 import { generateJwtKey, jwtValidator, publicJwtKey } from '@mosaik/core/jwt'
@@ -167,7 +167,7 @@ describe('mutation', () => {
     }
   })
 
-  it('property: any bytes are refused with a reason, or accepted because they are the token', () => {
+  it('property: any bytes are refused with a reason, or accepted because they are the token', async () => {
     const tokenLike = fc.array(fc.constantFrom(head, payload, tail, '.', '..', 'AA', '=', '\0', base64url('{"alg":"HS256","crit":1}')), {
       maxLength: 8,
     })
@@ -177,7 +177,7 @@ describe('mutation', () => {
       fc.string().map(bytesOf),
     )
     const validator = jwtValidator({ keys: [key] })
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, (data) => {
         try {
           expect(validator.validate(data, holder)).toBe(now + 3_600_000)
@@ -190,7 +190,7 @@ describe('mutation', () => {
     )
   })
 
-  it('property: correctly signed payloads of any JSON are accepted, or rejected with a reason', { tags: ['slow'] }, () => {
+  it('property: correctly signed payloads of any JSON are accepted, or rejected with a reason', { tags: ['slow'] }, async () => {
     const time = fc.oneof(fc.double(), fc.integer(), fc.constantFrom(now / 1000, now / 1000 + 1, null, '1', undefined))
     const claims = fc.record({
       sub: fc.constantFrom<unknown>(peer, 'x', 1, undefined),
@@ -201,7 +201,7 @@ describe('mutation', () => {
       x: fc.jsonValue(),
     })
     const validator = jwtValidator({ keys: [key], maxAge: '1m', maxLifetime: '1m', leeway: '1s', allowNonExpiring: true })
-    fc.assert(
+    await fc.assert(
       fc.property(claims, (value) => {
         const data = sign(value)
         let end: number | 'never'

@@ -1,5 +1,5 @@
 import { webcrypto } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { generateJwtKey, JWT_CLASS, jwtValidator, publicJwtKey } from '@mosaik/core/jwt'
 import type { JwtAlgorithm, JwtKey, JwtValidatorOptions } from '@mosaik/core/jwt'
@@ -279,11 +279,11 @@ describe('the signature of a validator', () => {
     for (const [a, b] of same) expect(signature(a)).toBe(signature(b))
   })
 
-  it('property: claims share a signature exactly when they are the same JSON', { tags: ['slow'] }, () => {
+  it('property: claims share a signature exactly when they are the same JSON', { tags: ['slow'] }, async () => {
     // A member named __proto__ is rejected, so it is filtered out.
     const plainJson = fc.jsonValue({ maxDepth: 2 }).filter((value) => !JSON.stringify(value).includes('"__proto__"'))
     const claims = fc.dictionary(fc.string({ maxLength: 3 }), plainJson, { maxKeys: 3 }) as fc.Arbitrary<Record<string, unknown>>
-    fc.assert(
+    await fc.assert(
       fc.property(claims, claims, (a, b) => {
         const text = (value: unknown): string => JSON.stringify(sorted(value))
         expect(signature({ claims: a }) === signature({ claims: b })).toBe(text(a) === text(b))

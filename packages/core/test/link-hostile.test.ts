@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { CloseReasons, createLink, type ByteSink, type ByteStream, type PeerId } from '@mosaik/core'
 import { streamPair } from '../src/testing/stream-pair.ts'
@@ -24,22 +24,18 @@ describe('untrusted bytes', () => {
     })
     const cutShort = fc.nat(honest.length).map((length) => honest.slice(0, length))
     await fc.assert(
-      fc.asyncProperty(
-        fc.oneof(fc.uint8Array({ maxLength: 400 }), mutated, cutShort),
-        fc.integer({ min: 1, max: 200 }),
-        async (input, size) => {
-          const { clock, link, raw } = linkAndRaw({ maxMessageBytes: 1000 }, { chunk: () => size })
-          const got = collect(link)
-          raw.stream.send(input)
-          raw.stream.end()
-          await clock.run(2_000)
-          expect(link.ended).toBeDefined()
-          expect(Number.isInteger(link.ended?.code)).toBe(true)
-          expect(got.every((message) => message.length <= 1000)).toBe(true)
-          expect(raw.closed()).toBeDefined()
-          expect(clock.pending).toBe(0)
-        },
-      ),
+      fc.property(fc.oneof(fc.uint8Array({ maxLength: 400 }), mutated, cutShort), fc.integer({ min: 1, max: 200 }), async (input, size) => {
+        const { clock, link, raw } = linkAndRaw({ maxMessageBytes: 1000 }, { chunk: () => size })
+        const got = collect(link)
+        raw.stream.send(input)
+        raw.stream.end()
+        await clock.run(2_000)
+        expect(link.ended).toBeDefined()
+        expect(Number.isInteger(link.ended?.code)).toBe(true)
+        expect(got.every((message) => message.length <= 1000)).toBe(true)
+        expect(raw.closed()).toBeDefined()
+        expect(clock.pending).toBe(0)
+      }),
       { numRuns: 400 },
     )
   })

@@ -1,6 +1,6 @@
 import { canonical, createTicket, MosaikError, signWith, toBytes, uniqueId } from '@mosaik/core'
 import type { UniqueId } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { freezeDetails } from '../src/logic/catalog/entry.ts'
 import { compareStatementVersions } from '../src/logic/catalog/statement.ts'
@@ -144,9 +144,9 @@ describe('a head', () => {
     )
   })
 
-  test('is genuine only as its author signed it', () => {
+  test('is genuine only as its author signed it', async () => {
     const bytes = encodeStatement(said)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const mutated = bytes.slice()
         mutated[at] = (mutated[at] as number) ^ flip
@@ -165,8 +165,8 @@ describe('a head', () => {
   })
 })
 
-test('arbitrary bytes cause nothing but a typed error in the decoders', () => {
-  fc.assert(
+test('arbitrary bytes cause nothing but a typed error in the decoders', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
       for (const decode of [decodeStatement, decodeAnnouncement, (b: Uint8Array) => decodeDetails(b, alice.id)]) {
         try {
@@ -181,9 +181,9 @@ test('arbitrary bytes cause nothing but a typed error in the decoders', () => {
   )
 })
 
-test('versions are totally ordered by updatedAt, then startedAt, then digest', () => {
+test('versions are totally ordered by updatedAt, then startedAt, then digest', async () => {
   const version = fc.record({ startedAt: fc.nat(2), updatedAt: fc.nat(2), id: fc.constantFrom('a', 'b') })
-  fc.assert(
+  await fc.assert(
     fc.property(version, version, version, (a, b, c) => {
       expect(Math.sign(compareStatementVersions(a, b)) + Math.sign(compareStatementVersions(b, a))).toBe(0)
       if (compareStatementVersions(a, b) <= 0 && compareStatementVersions(b, c) <= 0)

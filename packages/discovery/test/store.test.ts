@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { PeerId } from '@mosaik/core'
 import { describe, expect, test } from 'vitest'
 import { createEntry } from '../src/logic/catalog/entry.ts'
@@ -136,9 +136,9 @@ function said({ who, ...rest }: { who: number; startedAt: number; updatedAt: num
   return statement(peers[who] as (typeof peers)[0], rest)
 }
 
-test('matches a simple reference model for any order of statements (property)', { tags: ['slow'] }, () => {
+test('matches a simple reference model for any order of statements (property)', { tags: ['slow'] }, async () => {
   const now = 100
-  fc.assert(
+  await fc.assert(
     fc.property(sayings, (list) => {
       const catalog = store()
       const seen: Statement[] = []
@@ -165,9 +165,9 @@ test('matches a simple reference model for any order of statements (property)', 
   )
 })
 
-test('two stores are equal after one exchange of what differs (property)', { tags: ['slow'] }, () => {
+test('two stores are equal after one exchange of what differs (property)', { tags: ['slow'] }, async () => {
   const now = 100
-  fc.assert(
+  await fc.assert(
     fc.property(sayings, sayings, (left, right) => {
       const [a, b] = [store({}, author('left')), store({}, author('right'))]
       for (const one of left.map(said)) offer(a, one, now)

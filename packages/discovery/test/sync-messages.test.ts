@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { MosaikError, uniqueId } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import { createDigest, differingBuckets } from '../src/logic/sync/digest.ts'
@@ -23,16 +23,16 @@ const message: fc.Arbitrary<SyncMessage> = fc.oneof(
   fc.record({ type: fc.constant('fetch' as const), wanted }),
 )
 
-test('every message comes back as it was (property)', () => {
-  fc.assert(
+test('every message comes back as it was (property)', async () => {
+  await fc.assert(
     fc.property(message, (sent) => {
       expect(decodeSync(encodeSync(sent))).toEqual(sent)
     }),
   )
 })
 
-test('mutated messages are another message or a typed error (fuzz)', { tags: ['slow'] }, () => {
-  fc.assert(
+test('mutated messages are another message or a typed error (fuzz)', { tags: ['slow'] }, async () => {
+  await fc.assert(
     fc.property(message, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 }), fc.nat(), (sent, changes, cut) => {
       let encoded = encodeSync(sent)
       for (const [at, value] of changes) encoded[at % encoded.length] = value
@@ -48,9 +48,9 @@ test('mutated messages are another message or a typed error (fuzz)', { tags: ['s
   )
 })
 
-test('a digest shows where two catalogs differ, whatever the order of what happened (property)', () => {
+test('a digest shows where two catalogs differ, whatever the order of what happened (property)', async () => {
   const entry = fc.tuple(hex(16), hex(32).map(uniqueId))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(entry, { selector: ([key]) => key, maxLength: 30 }), fc.array(fc.nat()), (entries, dropped) => {
       const [a, b] = [createDigest(), createDigest()]
       for (const [key, id] of entries) a.set(key, id)

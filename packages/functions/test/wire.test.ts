@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { MosaikError, uniqueId } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { affinityHash } from '../src/logic/choice.ts'
 import { encodeFunctionFrame, type FunctionFrame, FunctionFrameDecoder } from '../src/wire/frames.ts'
@@ -27,21 +27,21 @@ const frames = fc.oneof(
 ) as fc.Arbitrary<FunctionFrame>
 const encoded = (frame: FunctionFrame): Uint8Array => new Uint8Array(encodeFunctionFrame(frame))
 
-it('every frame decodes to what was encoded', () => {
+it('every frame decodes to what was encoded', async () => {
   const property = fc.property(frames, (frame) => {
     expect(new FunctionFrameDecoder().decode(encoded(frame))).toEqual(frame)
   })
-  fc.assert(property, { numRuns: 1000 })
+  await fc.assert(property, { numRuns: 1000 })
 })
 
-it('all metadata decodes to what was encoded', () => {
+it('all metadata decodes to what was encoded', async () => {
   const property = fc.property(fc.dictionary(fc.oneof(fc.string(), fc.constant('__proto__')), fc.string()), (fields) => {
     expect(Object.entries(decodeMetadata(encodeMetadata(fields)))).toEqual(Object.entries(fields))
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
-it('the decoders throw only their own errors for damaged or random bytes', () => {
+it('the decoders throw only their own errors for damaged or random bytes', async () => {
   const damaged = fc.tuple(frames, fc.nat(), fc.nat(255), fc.nat(60)).map(([frame, at, byte, length]) => {
     const bytes = encoded(frame)
     return bytes.with(at % bytes.length, byte).subarray(0, length)
@@ -56,7 +56,7 @@ it('the decoders throw only their own errors for damaged or random bytes', () =>
         return MosaikError.is(error)
       }
     })
-  fc.assert(fc.property(fc.oneof(damaged, value), survives), { numRuns: 3000 })
+  await fc.assert(fc.property(fc.oneof(damaged, value), survives), { numRuns: 3000 })
 })
 
 it('the page of functions shows the bytes, ids and codes of the code', () => {

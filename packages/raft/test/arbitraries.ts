@@ -1,6 +1,6 @@
 import { generateSecretKey, peerIdOf, uniqueId } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Configuration } from '../src/logic/configuration.ts'
 import type { EntryData } from '../src/logic/entry.ts'
 import type { Lineage, LineageFacts } from '../src/logic/lineage/lineage.ts'

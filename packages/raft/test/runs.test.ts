@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { uniqueId } from '@mosaik/core'
 import { expect, it } from 'vitest'
 import { type CommandsData, entriesOf, type Entry, isRun, type Span } from '../src/logic/entry.ts'
@@ -49,9 +49,9 @@ function factsOf(log: Log): unknown {
   return [bare(each), each.map(({ index }) => [log.describe(index), log.bytesBetween(0, index)])]
 }
 
-it('an append decodes into runs that stand for the same entries and the same bytes', { tags: ['slow'] }, () => {
+it('an append decodes into runs that stand for the same entries and the same bytes', { tags: ['slow'] }, async () => {
   let gathered = 0
-  fc.assert(
+  await fc.assert(
     fc.property(logs, (entries) => {
       const spans = received(entries)
       gathered += entries.length - spans.length
@@ -62,8 +62,8 @@ it('an append decodes into runs that stand for the same entries and the same byt
   expect(gathered).toBeGreaterThan(500)
 })
 
-it('a forward keeps the id and the flag of each proposal', () => {
-  fc.assert(
+it('a forward keeps the id and the flag of each proposal', async () => {
+  await fc.assert(
     fc.property(logs, fc.nat(40), fc.nat(40), (entries, again, jump) => {
       const proposals = entries.map(({ data }, i) => ({ id: i < jump ? i : i + 1, data, ...(i === again && { again: true }) }))
       const bytes = previous.messages.encodeMessage({ ...envelope, type: 'forward', proposals } as Message)
@@ -72,7 +72,7 @@ it('a forward keeps the id and the flag of each proposal', () => {
   )
 })
 
-it('a damaged frame is refused exactly if the previous release refuses it', { tags: ['slow'] }, () => {
+it('a damaged frame is refused exactly if the previous release refuses it', { tags: ['slow'] }, async () => {
   const read = (decode: typeof decodeMessage, bytes: Uint8Array): unknown => {
     try {
       return bare((decode(bytes) as AppendRequest).entries.flatMap(entriesOf))
@@ -80,7 +80,7 @@ it('a damaged frame is refused exactly if the previous release refuses it', { ta
       return (error as { code: string }).code
     }
   }
-  fc.assert(
+  await fc.assert(
     fc.property(logs, fc.nat(), fc.constantFrom(0, 1, 2, 4), (entries, at, value) => {
       const bytes = Uint8Array.from(encodeMessage(appendOf(entries)))
       bytes[bytes.length - 1 - (at % Math.min(90, bytes.length - 80))] = value
@@ -90,8 +90,8 @@ it('a damaged frame is refused exactly if the previous release refuses it', { ta
   )
 })
 
-it('the calls of a member become runs that stand for the same proposals', () => {
-  fc.assert(
+it('the calls of a member become runs that stand for the same proposals', async () => {
+  await fc.assert(
     fc.property(logs, (entries) => {
       const sealer = new CommandSealer()
       const batches = entries.map(({ data }) => ({ ...(data as CommandsData), session: 'é' }))
@@ -111,8 +111,8 @@ it('the calls of a member become runs that stand for the same proposals', () => 
   )
 })
 
-it('a log of runs equals a log of single entries, wherever it is pruned, truncated and read', () => {
-  fc.assert(
+it('a log of runs equals a log of single entries, wherever it is pruned, truncated and read', async () => {
+  await fc.assert(
     fc.property(logs, logs, fc.nat(), fc.nat(), fc.nat(), (entries, others, a, b, c) => {
       const [pruned, kept] = [a % entries.length, b % entries.length].sort((x, y) => x - y) as [number, number]
       const later = others.map((entry) => ({ ...entry, index: kept + entry.index, term: 50 + entry.term }))
@@ -131,7 +131,7 @@ it('a log of runs equals a log of single entries, wherever it is pruned, truncat
 
 it('a memory log returns and counts the entries of runs one by one', async () => {
   await fc.assert(
-    fc.asyncProperty(logs, fc.nat(), async (entries, n) => {
+    fc.property(logs, fc.nat(), async (entries, n) => {
       await using store = memoryLog()
       await store.open()
       const packed = received(entries).map((span) =>

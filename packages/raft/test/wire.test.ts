@@ -1,6 +1,6 @@
 import { canonical, decodeCanonical, generateSecretKey, MosaikError, peerIdOf, uniqueId } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { sized } from '../../../tools/test/time.ts'
 import type { EntryData } from '../src/logic/entry.ts'
@@ -22,8 +22,8 @@ const refusals = (decode: () => unknown): void => {
 }
 
 describe('entries on the wire', () => {
-  it('come back as they were, and are encoded once', () => {
-    fc.assert(
+  it('come back as they were, and are encoded once', async () => {
+    await fc.assert(
       fc.property(data, (one) => {
         const bytes = encodeEntryData(one)
         expect(encodeEntryData(one)).toBe(bytes)
@@ -84,16 +84,16 @@ it('an append of configurations is cut by what they take on the wire', { tags: [
 })
 
 describe('messages on the wire', () => {
-  it('come back as they were', () => {
-    fc.assert(
+  it('come back as they were', async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         expect(bare(decodeMessage(encodeMessage(message)))).toEqual(bare(message))
       }),
     )
   })
 
-  it('keep nothing of their frame, whose buffer the bond reuses', () => {
-    fc.assert(
+  it('keep nothing of their frame, whose buffer the bond reuses', async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         const frame = Buffer.from(encodeMessage(message))
         const decoded = decodeMessage(frame)
@@ -107,8 +107,8 @@ describe('messages on the wire', () => {
     expect(decoded).toMatchObject({ bytes: Buffer.of(1, 2) })
   })
 
-  it('are refused with ERR_PROTOCOL when they are cut or changed, if they are refused', () => {
-    fc.assert(
+  it('are refused with ERR_PROTOCOL when they are cut or changed, if they are refused', async () => {
+    await fc.assert(
       fc.property(messages, fc.nat(), fc.nat(255), fc.boolean(), (message, at, value, cut) => {
         const bytes = encodeMessage(message).slice()
         if (cut) return refusals(() => decodeMessage(bytes.subarray(0, at % bytes.length)))
@@ -119,8 +119,8 @@ describe('messages on the wire', () => {
     )
   })
 
-  it('random bytes are refused with ERR_PROTOCOL, if they are refused', () => {
-    fc.assert(
+  it('random bytes are refused with ERR_PROTOCOL, if they are refused', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(20), (noise, kind) =>
         refusals(() => decodeMessage(Uint8Array.of(kind, ...noise))),
       ),
@@ -167,8 +167,8 @@ describe('input from a later version', () => {
   const extendBody = (bytes: Uint8Array, extra: Record<string, CanonicalValue>): Uint8Array =>
     Uint8Array.of(bytes[0]!, ...canonical(extended(decodeCanonical(bytes.subarray(1)), extra)))
 
-  it('more fields in a message change nothing', () => {
-    fc.assert(
+  it('more fields in a message change nothing', async () => {
+    await fc.assert(
       fc.property(messages, extras, fc.uint8Array({ minLength: 1, maxLength: 20 }), (message, extra, behind) => {
         const bytes = encodeMessage(message)
         const more = bytes[0] === 1 ? extendBody(bytes, extra) : Uint8Array.of(...bytes, ...behind)
@@ -181,8 +181,8 @@ describe('input from a later version', () => {
     }
   })
 
-  it('more fields in an entry change nothing, and stay in it', () => {
-    fc.assert(
+  it('more fields in an entry change nothing, and stay in it', async () => {
+    await fc.assert(
       fc.property(
         data.filter(({ kind }) => kind !== 'commands'),
         extras,

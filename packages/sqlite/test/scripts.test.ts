@@ -2,7 +2,7 @@
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { sized } from '../../../tools/test/time.ts'
 import { opened, temporary } from './support.ts'
@@ -87,7 +87,7 @@ function dump(db) {
   ]
 }
 
-it('commands give the results and rows of plain SQLite, whenever their member restarts', { tags: ['slow'] }, () => {
+it('commands give the results and rows of plain SQLite, whenever their member restarts', { tags: ['slow'] }, async () => {
   const check = (commands) => {
     const path = join(temporary(), 'plain.db')
     new DatabaseSync(path).close()
@@ -110,5 +110,7 @@ it('commands give the results and rows of plain SQLite, whenever their member re
     }
     for (const twin of twins) void twin.close()
   }
-  fc.assert(fc.property(fc.array(fc.tuple(command, fc.boolean()), { minLength: 3, maxLength: 8 }), check), { numRuns: sized(15, 400) })
+  await fc.assert(fc.property(fc.array(fc.tuple(command, fc.boolean()), { minLength: 3, maxLength: 8 }), check), {
+    numRuns: sized(15, 400),
+  })
 })

@@ -1,6 +1,6 @@
 /** Values with which members could differ or fail. */
 import { DatabaseSync } from 'node:sqlite'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { manyRows, opened, temporary } from './support.ts'
 
@@ -245,7 +245,7 @@ describe('time and random values', () => {
     expect(machine.query(`${rows} SELECT count(DISTINCT julianday(iif(i, 'now', 0))) FROM n`)).toEqual([1])
   })
 
-  it("give SQLite's results for times in ISO form", { tags: ['slow'] }, () => {
+  it("give SQLite's results for times in ISO form", { tags: ['slow'] }, async () => {
     const machine = opened()
     using plain = new DatabaseSync(':memory:')
     const times = fc.stringMatching(
@@ -255,7 +255,7 @@ describe('time and random values', () => {
       const work = (db) => db.prepare("SELECT date(:t), time(:t), datetime(:t), strftime('%d.%m.%Y %H%M%S', :t)").get({ t: time })
       expect(machine.run(work)).toEqual(work(plain))
     }
-    fc.assert(fc.property(times, check), { numRuns: 2_000 })
+    await fc.assert(fc.property(times, check), { numRuns: 2_000 })
   })
 })
 

@@ -1,5 +1,5 @@
 import { canonical } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { compileCriteria } from '../src/logic/criteria.ts'
 import { readWhere, resolveWhere } from '../src/wire/criteria.ts'
@@ -52,7 +52,7 @@ describe('criteria', () => {
     expect(matches(where, datum)).toBe(expected)
   })
 
-  test('agree with a plain reading of the rules', { tags: ['slow'] }, () => {
+  test('agree with a plain reading of the rules', { tags: ['slow'] }, async () => {
     const value = fc.oneof(fc.integer({ min: -3, max: 3 }), fc.constantFrom('a', 'b', 'c'), fc.boolean(), fc.constant(null))
     const bound = fc.oneof(fc.integer({ min: -3, max: 3 }), fc.constantFrom('a', 'b', 'c'))
     const rule = fc.oneof(
@@ -72,7 +72,7 @@ describe('criteria', () => {
         })
       })
     const fields = fc.constantFrom('x', 'y', 'z')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(fields, rule), fc.dictionary(fields, value), (where, datum) => {
         expect(matches(where, datum)).toBe(dumb(where, datum))
       }),
@@ -121,7 +121,7 @@ describe('criteria', () => {
     )
   })
 
-  test('hostile ones are refused on arrival, or harmless', () => {
+  test('hostile ones are refused on arrival, or harmless', async () => {
     const evil = JSON.parse('{"constructor": {"gt": 1}, "toString": 5, "hasOwnProperty": {"in": [1]}}') as Record<string, unknown>
     expect(compileCriteria(evil)({ a: 1 })).toBe(false)
     expect(() => readWhere(canonical(new Map([[1, 2]])))).toThrow(expect.objectContaining({ code: 'ERR_PROTOCOL' }))
@@ -134,7 +134,7 @@ describe('criteria', () => {
     const cyclic: Record<string, unknown> = { b: 1 }
     cyclic['a'] = cyclic
     expect(compileCriteria({ a: { b: 1, a: { b: 1 } } })(cyclic)).toBe(false)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
           readWhere(bytes)?.({ a: 1, b: 'x' })

@@ -1,5 +1,5 @@
 import { uniqueId } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   decodeCredit,
@@ -15,10 +15,10 @@ import {
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
 describe('messages', () => {
-  test('come back as they were', () => {
+  test('come back as they were', async () => {
     const id = fc.uint8Array({ minLength: 32, maxLength: 32 }).map((bytes) => uniqueId(hex(bytes)))
     const credit = fc.record({ items: fc.nat(2 ** 20), bytes: fc.nat(2 ** 25) })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.record({ proof: id, stream: id, version: fc.maxSafeNat(), credit, criteria: fc.uint8Array({ maxLength: 300 }) }),
         (message) => {
@@ -36,7 +36,7 @@ describe('messages', () => {
         expect(decodeStart(encodeStart(lagging, from))).toEqual({ lagging, from })
   })
 
-  test('made of anything else throw ERR_PROTOCOL and nothing but that', { tags: ['slow'] }, () => {
+  test('made of anything else throw ERR_PROTOCOL and nothing but that', { tags: ['slow'] }, async () => {
     const good = encodeSubscribe({
       proof: uniqueId('p'),
       stream: uniqueId('s'),
@@ -45,7 +45,7 @@ describe('messages', () => {
       criteria: new Uint8Array(0),
     })
     const mutated = fc.tuple(fc.nat(good.length - 1), fc.nat(255)).map(([at, byte]) => good.map((old, i) => (i === at ? byte : old)))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 120 }), mutated), (bytes) => {
         for (const decode of [decodeSubscribe, decodeStart, decodeCredit, decodeNotice]) {
           try {

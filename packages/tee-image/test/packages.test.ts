@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createPublicKey } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { decompressed, unpackPackage } from '../src/driver/unpack.ts'
@@ -85,7 +85,7 @@ describe('a package', () => {
         return end > at ? copy.subarray(0, end) : copy
       })
       await fc.assert(
-        fc.asyncProperty(edited, async (changed) => {
+        fc.property(edited, async (changed) => {
           await unpackPackage(changed).catch((error: unknown) => expect(error).toBeInstanceOf(Error))
         }),
       )
@@ -135,9 +135,9 @@ iY7xqRgKar6n5fmOQFhagBuusEWU8g==
     expect(verifiedText('Suite: test', [key])).toBeUndefined()
   })
 
-  it('with edited bytes is that text or nothing', () => {
+  it('with edited bytes is that text or nothing', async () => {
     const text = verifiedText(message, [key])?.replaceAll(/[ \t]+$/gm, '')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(message.length - 1), fc.string({ maxLength: 2 }), (at, added) => {
         const found = verifiedText(message.slice(0, at) + added + message.slice(at + 1), [key])
         if (found !== undefined) expect(found.replaceAll(/[ \t\r]+$/gm, '')).toBe(text)

@@ -3,7 +3,7 @@ import { generateSecretKey, MosaikError, peerIdOf, uniqueId } from '@mosaik/core
 import { inspectEvidence, readTeeTicket, verifyCcaToken, verifySnpReport, verifyTdxQuote } from '@mosaik/tee'
 import { createTeeTicket } from '../src/ticket.ts'
 import type { TdxCollateral } from '@mosaik/tee'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { latencyBound } from '../../../tools/test/time.ts'
 import { der } from '../src/testing/der.ts'
@@ -41,23 +41,23 @@ function passesOrIsRefused(run: () => unknown): void {
   }
 }
 
-it('an edited quote', () => {
+it('an edited quote', async () => {
   const run = (bytes: Uint8Array): void => {
     passesOrIsRefused(() => inspectEvidence(bytes))
     passesOrIsRefused(() => verifyTdxQuote(bytes, { collateral, now: NOW }))
   }
-  fc.assert(fc.property(edits, (changes) => run(edited(quote, changes))))
+  await fc.assert(fc.property(edits, (changes) => run(edited(quote, changes))))
   // Certificates are text, in which most edits change nothing that is signed.
-  fc.assert(
+  await fc.assert(
     fc.property(edits, (changes) => run(Buffer.concat([quote.subarray(0, CERTIFICATES), edited(quote.subarray(CERTIFICATES), changes)]))),
   )
 })
 
-it('any bytes', () => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 2000 }), (bytes) => passesOrIsRefused(() => inspectEvidence(bytes))))
+it('any bytes', async () => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 2000 }), (bytes) => passesOrIsRefused(() => inspectEvidence(bytes))))
 })
 
-it('an edited report of SNP, with edited certificates', () => {
+it('an edited report of SNP, with edited certificates', async () => {
   const report = vector('snp/coco-milan.report')
   const [key, chain] = [vector('snp/coco-milan.vcek.der'), vector('snp/amd-milan.ask-ark-asvk.pem')]
   const policy = { measurements: 'any', allow: ['no-crl'] } as const
@@ -65,7 +65,7 @@ it('an edited report of SNP, with edited certificates', () => {
     const given = { key: part, chain: Buffer.from(pem).toString() }
     passesOrIsRefused(() => verifySnpReport(bytes, { collateral: given, now: NOW, policy }))
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(2), edits, fc.nat(report.length - 1), (which, changes, at) => {
       if (which === 0) judge(report.with(at, (report[at] ?? 0) ^ 0x55), key, chain)
       else judge(report, which === 1 ? edited(key, changes) : key, which === 2 ? edited(chain, changes) : chain)
@@ -73,27 +73,27 @@ it('an edited report of SNP, with edited certificates', () => {
   )
 })
 
-it('an edited token of CCA', () => {
+it('an edited token of CCA', async () => {
   const token = vector('cca/veraison-tf-rmm.cbor')
   const policy = { measurements: 'any', keys: [{ key: Buffer.from(vector('cca/veraison-tf-rmm.platform-pub.pem')).toString() }] } as const
-  fc.assert(fc.property(edits, (changes) => passesOrIsRefused(() => verifyCcaToken(edited(token, changes), { policy }))))
+  await fc.assert(fc.property(edits, (changes) => passesOrIsRefused(() => verifyCcaToken(edited(token, changes), { policy }))))
 })
 
-it('an edited ticket, compressed and not', () => {
+it('an edited ticket, compressed and not', async () => {
   const claims = { peerId: peerIdOf(generateSecretKey()), networkId: uniqueId('hostile'), quotedAt: NOW, expiresAt: NOW + 1000 }
   const { data } = createTeeTicket(claims, { platform: 'tdx', report: quote }, collateral)
   const content = zstdDecompressSync(data)
-  fc.assert(fc.property(edits, (changes) => passesOrIsRefused(() => readTeeTicket(edited(data, changes)))))
-  fc.assert(fc.property(edits, (changes) => passesOrIsRefused(() => readTeeTicket(zstdCompressSync(edited(content, changes))))))
+  await fc.assert(fc.property(edits, (changes) => passesOrIsRefused(() => readTeeTicket(edited(data, changes)))))
+  await fc.assert(fc.property(edits, (changes) => passesOrIsRefused(() => readTeeTicket(zstdCompressSync(edited(content, changes))))))
 })
 
-it('the certificates that a host gives its guest', () => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (table) => passesOrIsRefused(() => readCertificateTable(table))))
+it('the certificates that a host gives its guest', async () => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (table) => passesOrIsRefused(() => readCertificateTable(table))))
 })
 
-it('edited collateral', () => {
+it('edited collateral', async () => {
   const parts = Object.keys(collateral) as (keyof TdxCollateral)[]
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...parts), edits, (part, changes) => {
       const value = collateral[part]
       const changed = typeof value === 'string' ? Buffer.from(edited(Buffer.from(value), changes)).toString() : edited(value, changes)

@@ -1,7 +1,7 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import { defineCell, defineMap, definePriorityQueue, defineVec } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { draftOf, jsonOf } from '../../page/draft.ts'
 import { KIND_ADAPTERS } from '../../src/data/collections/kinds.ts'
@@ -71,8 +71,8 @@ function reopened(json) {
   return jsonOf({ ...draft, text: draft.text.replaceAll(/\r\n?/g, '\n') }, 'value')
 }
 
-it('opening and saving any value gives the same bytes', () => {
-  fc.assert(
+it('opening and saving any value gives the same bytes', async () => {
+  await fc.assert(
     fc.property(stored, (each) => {
       expect(canonical(parseJson(reopened(shown(each))))).toEqual(canonical(each))
     }),
@@ -97,13 +97,13 @@ it.each([
     expect(canonical(entry().value)).toEqual(canonical(each))
   }
   await fc.assert(
-    fc.asyncProperty(stored, (each) => world.run(() => savesTheSame(each))),
+    fc.property(stored, (each) => world.run(() => savesTheSame(each))),
     { numRuns: 200 },
   )
 })
 
-it('no value is displayed like the text that spells it', () => {
-  fc.assert(
+it('no value is displayed like the text that spells it', async () => {
+  await fc.assert(
     fc.property(stored, (each) => {
       const display = displayOf(toJson(each))
       if (display !== each) expect(displayOf(display)).not.toBe(display)
@@ -112,8 +112,8 @@ it('no value is displayed like the text that spells it', () => {
   )
 })
 
-it('a key as it is displayed ranks before every other key', () => {
-  fc.assert(
+it('a key as it is displayed ranks before every other key', async () => {
+  await fc.assert(
     fc.property(stored.map(toJson), stored.map(toJson), (key, other) => {
       fc.pre(displayOf(key) !== displayOf(other))
       const rankOf = rankingFor(displayOf(key))

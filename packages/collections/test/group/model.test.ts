@@ -1,6 +1,6 @@
 import { MosaikError, seededPrng } from '@mosaik/core'
 import type { Prng } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { defineCell, defineMap, defineOnce, definePriorityQueue, defineSet, defineVec } from '../../src/index.ts'
 import type { Change, Collection, Committed, Definition } from '../../src/index.ts'
@@ -107,7 +107,7 @@ const subjects: Readonly<Record<string, Subject>> = {
   },
 }
 
-function stepsOf({ methods }: Subject, seed: number): Step[] {
+function stepsOf({ methods }: Subject, seed: number): Promise<Step[]> {
   const step = fc.oneof(
     ...Object.entries(methods).map(([method, args]) => fc.tuple(...args).map((drawn): Step => ({ method, args: drawn }))),
   )
@@ -184,7 +184,9 @@ describe.each(Object.keys(subjects))('a %s under faults', (kind) => {
     void gather(handles[0]!.changes(), changes)
     const acknowledged: Acknowledged[] = []
     const now = (): number => world.sim.now
-    const writing = Promise.all(handles.slice(0, 3).map((handle, i) => write(handle, stepsOf(subject, seed * 10 + i), now, acknowledged)))
+    const writing = Promise.all(
+      handles.slice(0, 3).map(async (handle, i) => write(handle, await stepsOf(subject, seed * 10 + i), now, acknowledged)),
+    )
     await trouble(world, nodes, seededPrng(seed))
     await world.run(writing)
     await world.until(

@@ -1,5 +1,5 @@
 import { canonical } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { workQueueMachine } from '../../src/kinds/work-queue/machine/machine.ts'
 import type { WorkQueueState } from '../../src/kinds/work-queue/machine/state.ts'
@@ -91,8 +91,8 @@ function commandOf(
 }
 
 describe('the machine of a WorkQueue', () => {
-  it('agrees with a simple model, and with a member that installs a snapshot before each command', { tags: ['slow'] }, () => {
-    fc.assert(
+  it('agrees with a simple model, and with a member that installs a snapshot before each command', { tags: ['slow'] }, async () => {
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), (steps) => {
         const [replica, twin, model] = [new TestCopy(create()), new TestCopy(create()), new Model()]
         replica.write('~open', LEASE, 'peer', 6_000)

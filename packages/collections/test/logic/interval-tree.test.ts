@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { IntervalTree } from '../../src/kinds/map/logic/interval-tree.ts'
 
@@ -9,9 +9,9 @@ const found = (tree, first, last) => {
   return items.toSorted((a, b) => a - b)
 }
 
-test('finds the intervals that a filter finds', () => {
+test('finds the intervals that a filter finds', async () => {
   const step = fc.record({ item: fc.nat(20), from: key, to: key, span: fc.tuple(key, key) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
       const tree = new IntervalTree()
       const model = new Map()

@@ -1,6 +1,6 @@
 import type { CanonicalValue } from '@mosaik/core'
 import { canonical } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unicodeText } from '../../../../tools/test/unicode-text.ts'
 import { elementOf } from '../../src/logic/values/element.ts'
@@ -32,8 +32,8 @@ const sign = (n: number): number => Math.sign(n)
 const noZero = (each: CanonicalValue): CanonicalValue => (Object.is(each, -0) ? 0 : each)
 
 describe('key texts', () => {
-  test('decode to their key, and have one byte per character', () => {
-    fc.assert(
+  test('decode to their key, and have one byte per character', async () => {
+    await fc.assert(
       fc.property(key, (each) => {
         const made = keyText(each)
         expect(canonical(keyOfText(made))).toEqual(canonical(each))
@@ -44,8 +44,8 @@ describe('key texts', () => {
     )
   })
 
-  test('are equal exactly for keys that are equal by value', () => {
-    fc.assert(
+  test('are equal exactly for keys that are equal by value', async () => {
+    await fc.assert(
       fc.property(key, key, (a, b) => {
         expect(keyText(a) === keyText(b)).toBe(Buffer.compare(canonical(a), canonical(b)) === 0)
       }),
@@ -56,7 +56,7 @@ describe('key texts', () => {
     expect(new Set([1, 1n, '1', true, [1], null, 'null', '', [], {}].map(keyText)).size).toBe(10)
   })
 
-  test('order as their bytes do: text by UTF-8, numbers by value', () => {
+  test('order as their bytes do: text by UTF-8, numbers by value', async () => {
     const orderOf = (x: string, y: string): number => (x < y ? -1 : x > y ? 1 : 0)
     const isOrder = (a: CanonicalValue, b: CanonicalValue, expected = sign(Buffer.compare(bytes(a), bytes(b)))): void => {
       expect(orderOf(keyText(a), keyText(b))).toBe(expected)
@@ -66,10 +66,10 @@ describe('key texts', () => {
       fc.string({ unit: fc.constantFrom('\0', '\x01', 'c', 'n', 't', '\xff', '\u{10ffff}'), maxLength: 3 }),
       fc.constantFrom<CanonicalValue[]>(0, 1n, -1, [], null),
     )
-    fc.assert(fc.property(key, key, (a, b) => isOrder(a, b)))
-    fc.assert(fc.property(strange, strange, (a, b) => isOrder(a, b)))
-    fc.assert(fc.property(text, text, (a, b) => isOrder(a, b, sign(Buffer.compare(Buffer.from(a), Buffer.from(b))))))
-    fc.assert(fc.property(number, number, (a, b) => isOrder(a, b, a < b ? -1 : a > b ? 1 : 0)))
+    await fc.assert(fc.property(key, key, (a, b) => isOrder(a, b)))
+    await fc.assert(fc.property(strange, strange, (a, b) => isOrder(a, b)))
+    await fc.assert(fc.property(text, text, (a, b) => isOrder(a, b, sign(Buffer.compare(Buffer.from(a), Buffer.from(b))))))
+    await fc.assert(fc.property(number, number, (a, b) => isOrder(a, b, a < b ? -1 : a > b ? 1 : 0)))
   })
 
   test.each([NaN, undefined, () => 1, Symbol('x'), '\ud800', 'a\udc00b', [undefined], new Date(NaN), new (class A {})()])(
@@ -80,12 +80,12 @@ describe('key texts', () => {
     },
   )
 
-  test('sort correctly against arbitrary bytes', () => {
+  test('sort correctly against arbitrary bytes', async () => {
     const any = fc.oneof(
       fc.uint8Array({ maxLength: 6 }),
       fc.string({ unit: fc.constantFrom('\0', 'c', 'n', 's', 't', 'u', '\xff'), maxLength: 4 }).map(latin1),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(any, fc.oneof(key, text), (from, each) => {
         expect(keyText(each) < keyTextOfBytes(from)).toBe(Buffer.compare(bytes(each), from) < 0)
       }),
@@ -119,8 +119,8 @@ describe('texts of priorities', () => {
     ['numbers', number, (a: number, b: number) => (a < b ? -1 : a > b ? 1 : 0)],
     ['bigints', bigint, (a: bigint, b: bigint) => (a < b ? -1 : a > b ? 1 : 0)],
     ['texts', text, utf8],
-  ])('%s keep their order whatever is appended', (_, arbitrary, compare) => {
-    fc.assert(
+  ])('%s keep their order whatever is appended', async (_, arbitrary, compare) => {
+    await fc.assert(
       fc.property(arbitrary, arbitrary, behind, behind, (a, b, x, y) => {
         const order = sign(compare(a as never, b as never))
         const [p, q] = [priorityText(a) + x, priorityText(b) + y]

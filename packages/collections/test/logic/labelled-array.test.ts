@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { LabelledArray } from '../../src/kinds/work-queue/logic/labelled-array.ts'
 
@@ -16,11 +16,11 @@ function expectToMatch(array: LabelledArray<unknown>, model: Model): void {
   expect(JSON.stringify([[...array.values()], found])).toBe(JSON.stringify([all, wanted]))
 }
 
-it('agrees with a Map, and leaves its clones unchanged', { tags: ['slow'] }, () => {
+it('agrees with a Map, and leaves its clones unchanged', { tags: ['slow'] }, async () => {
   const steps = fc.array(fc.tuple(positions, fc.constantFrom(...LABELS, 'delete' as const, 'delete' as const, 'clone' as const)), {
     minLength: 30,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (steps) => {
       const [array, model]: [LabelledArray<unknown>, Model] = [new LabelledArray(LABELS.length), new Map()]
       const clones: [LabelledArray<unknown>, Model][] = []

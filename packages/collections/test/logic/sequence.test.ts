@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Sequence } from '../../src/logic/structures/sequence.ts'
 
@@ -45,9 +45,9 @@ test('prepending works as well as appending', () => {
   expect([...sequence]).toEqual(upTo(3000))
 })
 
-test('every change matches that of an array, and older versions stay unchanged', { tags: ['slow'] }, () => {
+test('every change matches that of an array, and older versions stay unchanged', { tags: ['slow'] }, async () => {
   const change = fc.tuple(fc.constantFrom('insert', 'insert', 'remove', 'with', 'take', 'drain', 'append'), fc.nat(), fc.integer())
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 3000 }), fc.array(change, { maxLength: 200, size: 'max' }), (length, changes) => {
       const array = upTo(length)
       let sequence = sequenceOf(array)

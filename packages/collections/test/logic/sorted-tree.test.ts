@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { SortedTree } from '../../src/logic/structures/sorted-tree.ts'
 
@@ -26,8 +26,8 @@ function numbers(seed: number): (below: number) => number {
   }
 }
 
-test('a tree behaves like a sorted Map, and its clones stay unchanged', { tags: ['slow'] }, () => {
-  fc.assert(
+test('a tree behaves like a sorted Map, and its clones stay unchanged', { tags: ['slow'] }, async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 1, max: 4 }), (seed, length) => {
       const next = numbers(seed)
       const keyOf = (step: number): string =>

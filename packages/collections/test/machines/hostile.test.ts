@@ -1,7 +1,7 @@
 import { runInNewContext } from 'node:vm'
 import { canonical } from '@mosaik/core'
 import type { CanonicalValue, Codec } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
@@ -83,9 +83,9 @@ describe.each(Object.keys(machines))('%s', (kind) => {
     expect(other.dropped).toBe(0)
   }
 
-  test('arbitrary bytes that are not a command are refused and change nothing', { tags: ['slow'] }, () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 30 }), deliver), { numRuns: 300 })
-    fc.assert(fc.property(fc.constantFrom(...METHODS), fc.array(data, { maxLength: 4 }), (method, args) => deliver(canonical([method, ...args]))), { numRuns: 300 }) // prettier-ignore
+  test('arbitrary bytes that are not a command are refused and change nothing', { tags: ['slow'] }, async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 30 }), deliver), { numRuns: 300 })
+    await fc.assert(fc.property(fc.constantFrom(...METHODS), fc.array(data, { maxLength: 4 }), (method, args) => deliver(canonical([method, ...args]))), { numRuns: 300 }) // prettier-ignore
   })
 
   test('a command with one byte changed is refused, or is another valid command', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import * as fc from 'fast-check'
+import { test } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
 import type { CellState, CollectionMachine } from '../../src/kinds/machines.ts'
@@ -157,11 +157,10 @@ function play(kind: Kind, seed: number, scale: number): void {
   }
 }
 
-test.each(Object.keys(MACHINES) as Kind[])('forks and merges of a %s follow the reference', { tags: ['slow'] }, (kind) => {
+test.each(Object.keys(MACHINES) as Kind[])('forks and merges of a %s follow the reference', { tags: ['slow'] }, async (kind) => {
   const scale = fc.constantFrom(3, 4, 5, 6, 8, 12, 150)
-  const runs = fc.check(
+  await fc.assert(
     fc.property(fc.noShrink(fc.noBias(fc.nat())), fc.noBias(scale), (seed, size) => play(kind, seed, size)),
     { numRuns: kind === 'cell' || kind === 'once' ? 20 : sized(25, 50) },
   )
-  expect({ counterexample: runs.counterexample, error: runs.errorInstance }).toEqual({ counterexample: null, error: null })
 })

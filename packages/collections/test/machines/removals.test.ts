@@ -1,6 +1,6 @@
 import { finished, Unfinished } from '@mosaik/core/internal'
 import type { ApplyContext } from '@mosaik/raft'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { DatabaseMachine } from '../../src/database/machine/machine.ts'
@@ -222,13 +222,13 @@ describe('a Map that removes a range or a lease in steps', () => {
     expect(member.bytes() === twin.bytes()).toBe(true)
   }
 
-  it('has the state, the coverage and the history of a removal key by key', { tags: ['slow'] }, () => {
+  it('has the state, the coverage and the history of a removal key by key', { tags: ['slow'] }, async () => {
     const base = { seed: 77, removed: 1_100, hasLimit: true }
     const examples = [
       [{ ...base, kept: 8_000, isLease: true, isInDatabase: true }],
       [{ ...base, kept: 900, isLease: false, isInDatabase: false }],
     ]
-    fc.assert(
+    await fc.assert(
       fc.property(scenarios, (scenario) => check(scenario)),
       { numRuns: sized(5, 100), examples },
     )

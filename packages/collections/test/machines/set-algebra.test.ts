@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { setMachine } from '../../src/kinds/machines.ts'
@@ -15,8 +15,8 @@ const setOf = (values: readonly unknown[], type?: z.ZodType): SetState<unknown> 
   return replica.state
 }
 
-test('the methods of sets compare by value, and give each value once', () => {
-  fc.assert(
+test('the methods of sets compare by value, and give each value once', async () => {
+  await fc.assert(
     fc.property(elements, elements, fc.boolean(), (ours, theirs, isReplica) => {
       const set = setOf(ours)
       const other: ReadonlySetLike<unknown> = isReplica ? setOf(theirs) : new Set(theirs)
@@ -43,12 +43,12 @@ test('the other set may hold values that cannot be elements', () => {
 const PRODUCTS = ['union', 'intersection', 'difference', 'symmetricDifference'] as const
 const TESTS = ['isSubsetOf', 'isSupersetOf', 'isDisjointFrom'] as const
 
-test("sets of scalars give the results of JavaScript's own, whichever is larger", () => {
+test("sets of scalars give the results of JavaScript's own, whichever is larger", async () => {
   const scalars = fc.array(fc.constantFrom(0, -0, 1, 1.5, Infinity, 0n, 1n, 2n ** 70n, '', '1', '\0a', 'é', '東', true, false, null), {
     maxLength: 14,
   })
   const operands = [(values) => new Set(values), (values) => new Map(values.map((value) => [value, 1])), (values) => setOf(values)]
-  fc.assert(
+  await fc.assert(
     fc.property(scalars, scalars, fc.constantFrom(...operands), (ours, theirs, operandOf) => {
       const set = setOf(ours)
       for (const method of [...PRODUCTS, ...TESTS]) expect(set[method](operandOf(theirs))).toEqual(new Set(ours)[method](new Set(theirs)))

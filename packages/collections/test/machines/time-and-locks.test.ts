@@ -1,5 +1,5 @@
 import { peerIdOf, secretKey } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { keyText } from '../../src/logic/keys/key-text.ts'
 import type { LocksState } from '../../src/kinds/locks/state.ts'
@@ -75,8 +75,8 @@ describe('the machine of Locks', () => {
     fc.tuple(fc.constant('~gate'), fc.constant(1), fc.constant('lineage'), fc.boolean()),
   ) // prettier-ignore
 
-  it('follows a list of requests, and a twin that is rebuilt from snapshots stays the same', { tags: ['slow'] }, () => {
-    fc.assert(
+  it('follows a list of requests, and a twin that is rebuilt from snapshots stays the same', { tags: ['slow'] }, async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         const [replica, twin] = [opened(), opened()]
         let list: { lease: string; number: number; name: string; mode: string; holds: boolean }[] = []

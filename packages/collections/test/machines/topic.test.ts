@@ -1,7 +1,7 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { Prng } from '@mosaik/core'
 import { stateMachineSuite } from '@mosaik/raft/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { EntryLog } from '../../src/kinds/topic/logic/entry-log.ts'
 import type { CollectionCommand } from '../../src/kinds/machines.ts'
@@ -22,7 +22,7 @@ function command(prng: Prng): CollectionCommand {
 }
 stateMachineSuite('topic', () => ({ create: () => revealing(create()), command }), { describe, it }, { histories: 4, commands: 60 })
 
-it('EntryLog and its clones agree with an array', { tags: ['slow'] }, () => {
+it('EntryLog and its clones agree with an array', { tags: ['slow'] }, async () => {
   const step = fc.oneof(
     fc.record({ push: fc.constantFrom(1, 3, 1_024), bytes: fc.constantFrom(0, 100) }),
     fc.record({ push: fc.constantFrom(1, 2), bytes: fc.constantFrom(40_000, 70_000) }),
@@ -57,7 +57,7 @@ it('EntryLog and its clones agree with an array', { tags: ['slow'] }, () => {
       expect(withId.join()).toBe(model.flatMap(({ position }) => (position % 3 === 0 ? position : [])).join())
     }
   })
-  fc.assert(property, { numRuns: 60 })
+  await fc.assert(property, { numRuns: 60 })
 })
 
 describe('cursors', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/kinds/machines.ts'
@@ -83,8 +83,8 @@ function stepsOf(methods: Subject<unknown>['methods']): fc.Arbitrary<Step[]> {
 }
 
 function compare<State>(subject: Subject<State>): void {
-  test(`${subject.name}: as its twin, whatever way led there`, { tags: ['slow'] }, () => {
-    fc.assert(fc.property(stepsOf(subject.methods), (steps) => play(subject, steps)), { numRuns: sized(20, 60) }) // prettier-ignore
+  test(`${subject.name}: as its twin, whatever way led there`, { tags: ['slow'] }, async () => {
+    await fc.assert(fc.property(stepsOf(subject.methods), (steps) => play(subject, steps)), { numRuns: sized(20, 60) }) // prettier-ignore
   })
 }
 

@@ -1,5 +1,5 @@
 import { canonical } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NEVER } from '../../src/kinds/map/machine/entries.ts'
 import { mapMachine } from '../../src/kinds/machines.ts'
@@ -26,12 +26,12 @@ function forked(): [Side, Side] {
 }
 
 describe('the merge of a counter', () => {
-  it('counts every increment once, whatever the order of merges and snapshots', { tags: ['slow'] }, () => {
+  it('counts every increment once, whatever the order of merges and snapshots', { tags: ['slow'] }, async () => {
     const steps = fc.array(fc.tuple(fc.constantFrom('add', 'add', 'expire', 'merge', 'snapshot'), fc.nat(2), fc.nat(2)), {
       minLength: 25,
       maxLength: 40,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.boolean(), steps, (hasBase, list) => {
         const first = empty()
         if (hasBase) first.write('base:1', 'insert', 'n', 0)

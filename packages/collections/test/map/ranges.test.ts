@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { defineMap, type KeyRange } from '../../src/index.ts'
 import { CollectionWorld, errorOf, outcome } from '../group/world.ts'
@@ -35,9 +35,9 @@ describe('a range of a Map', () => {
   it('holds the keys that satisfy all of its parts, in the order of their bytes', { tags: ['slow'] }, async () => {
     await using world = new CollectionWorld('ranges')
     const map = (await world.node()).collections.writer(defineMap<Key, number>('mixed'))
-    const all = [...new Set(fc.sample(keys, { numRuns: 4_000, seed: 1 }))].sort(compare)
+    const all = [...new Set(await fc.sample(keys, { numRuns: 4_000, seed: 1 }))].sort(compare)
     await world.run(map.extend(all.map((key) => [key, 1])))
-    fc.assert(
+    await fc.assert(
       fc.property(ranges, fc.nat(70), (range, limit) => {
         const found = (more: object): Key[] => Array.from(map.range({ ...range, ...more }), ([key]) => key)
         const expected = all.filter((key) => matches(key, range))
@@ -46,7 +46,7 @@ describe('a range of a Map', () => {
         expect(found({ reverse: true, limit })).toEqual(expected.toReversed().slice(0, limit))
       }),
     )
-    for (const range of fc.sample(ranges, { numRuns: 30, seed: 2 })) {
+    for (const range of await fc.sample(ranges, { numRuns: 30, seed: 2 })) {
       const left = all.filter((key) => !matches(key, range))
       expect((await world.run(map.removeRange(range))).result).toBe(all.length - left.length)
       expect([...map.keys()]).toEqual(left)

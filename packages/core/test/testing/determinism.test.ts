@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { ByteStream, Endpoint, Prng } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
 import { record } from '../../src/testing/suite/recorder.ts'
@@ -122,13 +122,13 @@ describe('after any faults', () => {
 })
 
 describe('the event queue', () => {
-  it('behaves like a sorted list', () => {
+  it('behaves like a sorted list', async () => {
     const step = fc.oneof(
       fc.record({ op: fc.constant('push' as const), at: fc.integer({ min: 0, max: 50 }) }),
       fc.record({ op: fc.constant('pop' as const), at: fc.constant(0) }),
       fc.record({ op: fc.constant('cancel' as const), at: fc.nat() }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
         const queue = new EventQueue()
         let twin: SimEvent[] = []

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   isIdle,
@@ -103,8 +103,8 @@ const dials = fc.array(fc.record({ side: fc.constantFrom<SideName>('small', 'lar
 const orders = fc.array(fc.nat(50), { minLength: 1, maxLength: 60 })
 
 describe('the tie-break between connections', () => {
-  it('ends with one and the same connection at both sides, and hurts none that was verified', { tags: ['slow'] }, () => {
-    fc.assert(
+  it('ends with one and the same connection at both sides, and hurts none that was verified', { tags: ['slow'] }, async () => {
+    await fc.assert(
       fc.property(dials, orders, (plan, order) => {
         const world = new World()
         let at = 0
@@ -122,8 +122,8 @@ describe('the tie-break between connections', () => {
     )
   })
 
-  it('recovers from connections that break at any time', { tags: ['slow'] }, () => {
-    fc.assert(
+  it('recovers from connections that break at any time', { tags: ['slow'] }, async () => {
+    await fc.assert(
       fc.property(dials, orders, fc.nat(20), (plan, order, breakAfter) => {
         const world = new World()
         const keys: string[] = []

@@ -1,5 +1,5 @@
 import { CloseReasons, createLink } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeFrame, encodeFrame } from '../../src/bond/wire/frames.ts'
 import type { BondFrame } from '../../src/bond/wire/frames.ts'
@@ -259,8 +259,8 @@ function decodes(bytes: Uint8Array): void {
   expect(decodeFrame(Uint8Array.from(encodeFrame(frame)))).toEqual(frame)
 }
 
-test('decoding any bytes returns a frame or throws ERR_PROTOCOL', () => {
-  fc.assert(
+test('decoding any bytes returns a frame or throws ERR_PROTOCOL', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 15 }), fc.uint8Array({ maxLength: 200 }), (kind, rest) => decodes(Uint8Array.of(kind, ...rest))),
     { numRuns: 2000 },
   )
@@ -285,11 +285,11 @@ const every: BondFrame[] = [
 
 test.each(every.map((frame) => [frame.type, frame] as const))(
   '%s: survives a round trip, and corrupted bytes are handled safely',
-  (_, frame) => {
+  async (_, frame) => {
     const bytes = Uint8Array.from(encodeFrame(frame))
     expect(decodeFrame(bytes)).toEqual(frame)
     const at = fc.integer({ min: 0, max: Math.min(bytes.length - 1, 300) })
-    fc.assert(
+    await fc.assert(
       fc.property(at, fc.integer({ min: 0, max: 255 }), fc.integer({ min: -3, max: 3 }), (where, byte, more) => {
         const damaged = new Uint8Array(Math.max(0, bytes.length + more))
         damaged.set(bytes.subarray(0, damaged.length))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { BondFailureDetector } from '../../src/bond/logic/failure-detector.ts'
 import { isSameProof, type ProofInput, proofOf } from '../../src/bond/logic/proof.ts'
@@ -157,50 +157,54 @@ describe('SendQueue', () => {
     expect(outbound.takeReady()).toEqual([])
   })
 
-  test('for any operations: order holds per group and kind, only refused frames are lost, and limits hold', { tags: ['slow'] }, () => {
-    const step = fc.record({
-      n: fc.integer({ min: 1, max: 4 }),
-      size: fc.integer({ min: 2, max: 60 }),
-      what: fc.integer({ min: 0, max: 5 }),
-    })
-    fc.assert(
-      fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
-        const outbound = new SendQueue(limits)
-        const expected = new Map<string, string[]>()
-        const got = new Map<string, string[]>()
-        const assembly = new Reassembler(1000, limits.maxPartial)
-        const take = (): boolean => {
-          const next = outbound.next()
-          if (next === undefined || next.type === 'ready') return next !== undefined
-          if (next.type === 'part') {
-            expect(next.payload).toHaveLength(limits.pieceBytes)
-            expect(assembly.part(next.n, next.payload)).toBeUndefined()
+  test(
+    'for any operations: order holds per group and kind, only refused frames are lost, and limits hold',
+    { tags: ['slow'] },
+    async () => {
+      const step = fc.record({
+        n: fc.integer({ min: 1, max: 4 }),
+        size: fc.integer({ min: 2, max: 60 }),
+        what: fc.integer({ min: 0, max: 5 }),
+      })
+      await fc.assert(
+        fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
+          const outbound = new SendQueue(limits)
+          const expected = new Map<string, string[]>()
+          const got = new Map<string, string[]>()
+          const assembly = new Reassembler(1000, limits.maxPartial)
+          const take = (): boolean => {
+            const next = outbound.next()
+            if (next === undefined || next.type === 'ready') return next !== undefined
+            if (next.type === 'part') {
+              expect(next.payload).toHaveLength(limits.pieceBytes)
+              expect(assembly.part(next.n, next.payload)).toBeUndefined()
+              return true
+            }
+            const whole = next.type === 'bulk' ? (assembly.finish(next.n, next.payload) as Uint8Array) : next.payload
+            const key = `${next.type} ${next.n}`
+            got.set(key, [...(got.get(key) ?? []), whole.join()])
             return true
           }
-          const whole = next.type === 'bulk' ? (assembly.finish(next.n, next.payload) as Uint8Array) : next.payload
-          const key = `${next.type} ${next.n}`
-          got.set(key, [...(got.get(key) ?? []), whole.join()])
-          return true
-        }
-        for (let n = 1; n <= 4; n++) outbound.open(n)
-        for (const [i, { n, size, what }] of steps.entries()) {
-          if (what === 0) {
-            take()
-            continue
+          for (let n = 1; n <= 4; n++) outbound.open(n)
+          for (const [i, { n, size, what }] of steps.entries()) {
+            if (what === 0) {
+              take()
+              continue
+            }
+            const bytes = new Uint8Array(size).fill(i % 250)
+            if (!outbound.push(n, bytes, what > 2)) continue
+            const key = `${what > 2 ? 'bulk' : 'control'} ${n}`
+            expected.set(key, [...(expected.get(key) ?? []), bytes.join()])
+            expect(outbound.bytes).toBeLessThanOrEqual(limits.totalBytes + 4 * 2 * limits.reservedBytes)
           }
-          const bytes = new Uint8Array(size).fill(i % 250)
-          if (!outbound.push(n, bytes, what > 2)) continue
-          const key = `${what > 2 ? 'bulk' : 'control'} ${n}`
-          expected.set(key, [...(expected.get(key) ?? []), bytes.join()])
-          expect(outbound.bytes).toBeLessThanOrEqual(limits.totalBytes + 4 * 2 * limits.reservedBytes)
-        }
-        while (take());
-        expect(got).toEqual(new Map([...expected].filter(([, frames]) => frames.length > 0)))
-        expect(outbound.bytes).toBe(0)
-      }),
-      { numRuns: 200 },
-    )
-  })
+          while (take());
+          expect(got).toEqual(new Map([...expected].filter(([, frames]) => frames.length > 0)))
+          expect(outbound.bytes).toBe(0)
+        }),
+        { numRuns: 200 },
+      )
+    },
+  )
 
   test('closing a group frees its room and its place, and hands back its control frames', () => {
     const outbound = new SendQueue(limits)

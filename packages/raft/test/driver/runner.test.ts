@@ -1,5 +1,5 @@
 import type { Clock, PeerId } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Runner } from '../../src/driver/log/runner.ts'
 import { sizeOf } from '../../src/logic/entry.ts'
@@ -36,9 +36,9 @@ function stepsOf(calls: readonly (readonly Proposal[])[]): (readonly Proposal[])
 const bytesOf = (proposals: readonly Proposal[]): number => proposals.reduce((sum, { data }) => sum + sizeOf(data), 0)
 const idsOf = (proposals: readonly (readonly Proposal[])[]): number[] => proposals.flat().map(({ id }) => id)
 
-test('the proposals of one iteration become as few steps as their size allows, in order', () => {
+test('the proposals of one iteration become as few steps as their size allows, in order', async () => {
   const size = fc.oneof(fc.nat(100), fc.nat(MIB), fc.integer({ min: MIB - 200, max: 2 * MIB }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(size, { maxLength: 8 }), { maxLength: 8 }), (sizes) => {
       let id = 0
       const calls = sizes.map((call) => call.map((bytes) => proposal(id++, bytes)))

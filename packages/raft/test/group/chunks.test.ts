@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readFileSync } from 'node:fs'
 import { systemClock } from '@mosaik/core/system'
 import { describe, expect, it } from 'vitest'
@@ -58,7 +58,7 @@ function packing(source: SnapshotSource, calls: Uint8Array[]): SnapshotSource {
 }
 
 describe('a state in chunks', () => {
-  it('has the same chunks when its sources pack their items', { tags: ['slow'] }, () => {
+  it('has the same chunks when its sources pack their items', { tags: ['slow'] }, async () => {
     const calls: Uint8Array[] = []
     const described = (chunker: Chunker): unknown[] => allOf(chunker).map(({ start, bytes }) => [start, hex(hashOf(bytes))])
     const same = (all: number[][], maxItems: number): void => {
@@ -66,13 +66,13 @@ describe('a state in chunks', () => {
       const packed = sections.map((each) => packing(each, calls))
       expect(described(new Chunker(packed, maxItems))).toEqual(described(new Chunker(sections, maxItems)))
     }
-    fc.assert(fc.property(fc.array(sizes, { minLength: 1, maxLength: 3 }), fc.integer({ min: 1, max: 40 }), same), { numRuns: 30 })
+    await fc.assert(fc.property(fc.array(sizes, { minLength: 1, maxLength: 3 }), fc.integer({ min: 1, max: 40 }), same), { numRuns: 30 })
     for (const spare of [0, 1]) same([[0, SNAPSHOT_CHUNK_BYTES - 25 + spare, 0]], 40) // two items that fill a chunk exactly, or exceed it
     expect(calls.length).toBeGreaterThan(30)
   })
 
-  it('decodes to the same items, section by section', () => {
-    fc.assert(
+  it('decodes to the same items, section by section', async () => {
+    await fc.assert(
       fc.property(fc.array(sizes, { minLength: 1, maxLength: 3 }), fc.integer({ min: 1, max: 40 }), (all, maxItems) => {
         const sections = all.map((each) => sectionOf(each))
         const unchunker = new Unchunker()
@@ -90,8 +90,8 @@ describe('a state in chunks', () => {
     )
   })
 
-  it('can be encoded again from the start of any chunk, as recorded by a reader', () => {
-    fc.assert(
+  it('can be encoded again from the start of any chunk, as recorded by a reader', async () => {
+    await fc.assert(
       fc.property(sizes, sizes, fc.integer({ min: 1, max: 40 }), (one, other, maxItems) => {
         const sections = [sectionOf(one), sectionOf(other, 7)]
         const chunks = allOf(new Chunker(sections, maxItems))

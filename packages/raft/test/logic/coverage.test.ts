@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { CoverageSet } from '../../src/logic/lineage/coverage.ts'
 
@@ -39,16 +39,16 @@ function plainCoverage(added: readonly Stamp[], limit: number): string[] {
   return ALL.map(String).filter((stamp) => usedAt.has(stamp))
 }
 
-it('covers exactly the stamps of the most recently used ranges', { tags: ['slow'] }, () => {
-  fc.assert(
+it('covers exactly the stamps of the most recently used ranges', { tags: ['slow'] }, async () => {
+  await fc.assert(
     fc.property(stamps, fc.integer({ min: 1, max: 30 }), (added, limit) => {
       expect(covered(coverageOf(added, limit))).toEqual(plainCoverage(added, limit))
     }),
   )
 })
 
-it('continues from its ranges as the original does', () => {
-  fc.assert(
+it('continues from its ranges as the original does', async () => {
+  await fc.assert(
     fc.property(stamps, stamps, (first, then) => {
       const copy = new CoverageSet(coverageOf(first, 8).ranges(), 8)
       for (const stamp of then) copy.add(...stamp)
@@ -57,8 +57,8 @@ it('continues from its ranges as the original does', () => {
   )
 })
 
-it('unites two coverages, and counts what one lacks of the other', { tags: ['slow'] }, () => {
-  fc.assert(
+it('unites two coverages, and counts what one lacks of the other', { tags: ['slow'] }, async () => {
+  await fc.assert(
     fc.property(stamps, stamps, (ours, theirs) => {
       const [a, b] = [coverageOf(ours), coverageOf(theirs)]
       const united = new CoverageSet([...a.ranges(), ...b.ranges()])

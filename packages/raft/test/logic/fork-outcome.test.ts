@@ -1,5 +1,5 @@
 import { deriveId, uniqueId } from '@mosaik/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { claimTowards, postureTowards } from '../../src/logic/lineage/claim.ts'
 import { decideFork } from '../../src/logic/lineage/fork-outcome.ts'
@@ -63,7 +63,7 @@ function forAllForks(holds) {
     fc.pre(ours.ids.at(-1) !== theirs.ids.at(-1))
     holds(leader(common, ours), leader(common, theirs))
   })
-  fc.assert(property, { numRuns: 10_000 })
+  return fc.assert(property, { numRuns: 10_000 })
 }
 
 /** The verdict of release 0.13, which is computed from two shaped summaries. */
@@ -89,10 +89,10 @@ function winsMerge({ holdings, options }, a, b) {
   return prevails(shaped(a, b), shaped(b, a))
 }
 
-it('decides as release 0.13 does, under every policy and for every reason', { tags: ['slow'] }, () => {
+it('decides as release 0.13 does, under every policy and for every reason', { tags: ['slow'] }, async () => {
   const policies = new Set()
   const reasons = new Set()
-  forAllForks((a, b) => {
+  await forAllForks((a, b) => {
     const { action, reason } = outcomeOf(a, b)
     expect(action).toBe(winsMerge(a, summaryOf(a), summaryOf(b)) ? 'absorb' : 'yield')
     policies.add(forkPolicyOf(a))
@@ -101,12 +101,12 @@ it('decides as release 0.13 does, under every policy and for every reason', { ta
   expect([policies.size, reasons.size]).toEqual([4, 9])
 })
 
-it('gives both sides the outcome that their leaders reach from their claims', { tags: ['slow'] }, () => {
+it('gives both sides the outcome that their leaders reach from their claims', { tags: ['slow'] }, async () => {
   const claimOf = (s, other) => {
     s.merge.postures.set(other.id, postureTowards(s, s.id, summaryOf(other)))
     return claimTowards(s, s.id, other.id)
   }
-  forAllForks((a, b) => {
+  await forAllForks((a, b) => {
     const ours = outcomeOf(a, b)
     const theirs = outcomeOf(b, a)
     expect([ours.action, theirs.action]).toEqual(prevails(claimOf(a, b), claimOf(b, a)) ? ['absorb', 'yield'] : ['yield', 'absorb'])

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Entry, EntryData } from '../../src/logic/entry.ts'
 import { hashAfter } from '../../src/logic/snapshot/log-hash.ts'
@@ -13,8 +13,8 @@ import { commandOf } from './cluster.ts'
 
 const index = fc.nat({ max: 40 })
 
-test('majorityIndex is the highest index that more than half have', () => {
-  fc.assert(
+test('majorityIndex is the highest index that more than half have', async () => {
+  await fc.assert(
     fc.property(fc.array(index, { minLength: 1, maxLength: 9 }), (matches) => {
       const counts = (at: number): boolean => matches.filter((match) => match >= at).length > matches.length / 2
       let highest = 0
@@ -28,8 +28,8 @@ test('nobody is elected by no voters', () => {
   expect(tallyVotes(0, 0, 0)).toBe('lost')
 })
 
-test('an election is won by a majority of all voters, lost when that is out of reach, and open otherwise', () => {
-  fc.assert(
+test('an election is won by a majority of all voters, lost when that is out of reach, and open otherwise', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom('granted', 'denied', 'abstained', 'silent'), { minLength: 1, maxLength: 9 }), (votes) => {
       const granted = votes.filter((vote) => vote === 'granted').length
       const denied = votes.filter((vote) => vote === 'denied').length
@@ -40,8 +40,8 @@ test('an election is won by a majority of all voters, lost when that is out of r
   )
 })
 
-test('voters are odd from three on, never more than maxVoters or than there are', () => {
-  fc.assert(
+test('voters are odd from three on, never more than maxVoters or than there are', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 30 }), fc.integer({ min: 1, max: 9 }), (eligible, maxVoters) => {
       const target = seatCount(eligible, { maxVoters })
       expect(target).toBeLessThanOrEqual(Math.min(eligible, maxVoters))
@@ -99,8 +99,8 @@ function perform(log: Log, plain: PlainLog, step: Operation): void {
   plain.baseHash = hash
 }
 
-test('the log is a list with a boundary, whatever is appended, cut and pruned', () => {
-  fc.assert(
+test('the log is a list with a boundary, whatever is appended, cut and pruned', async () => {
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 40 }), fc.nat({ max: 400 }), fc.integer({ min: 1, max: 6 }), (steps, bytes, count) => {
       const log = new Log()
       const plain = new PlainLog()
@@ -124,8 +124,8 @@ test('the log is a list with a boundary, whatever is appended, cut and pruned', 
   )
 })
 
-test('a hint is the highest position whose term is not above', () => {
-  fc.assert(
+test('a hint is the highest position whose term is not above', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat({ max: 2 }), { maxLength: 20 }), fc.nat({ max: 25 }), fc.nat({ max: 12 }), (steps, at, term) => {
       const log = new Log()
       for (const step of steps) log.append({ index: log.lastIndex + 1, term: log.lastTerm + step, data: { kind: 'no-op' } })
@@ -136,13 +136,13 @@ test('a hint is the highest position whose term is not above', () => {
   )
 })
 
-test('progress keeps match < next and at most a window in flight, whatever the follower answers', () => {
+test('progress keeps match < next and at most a window in flight, whatever the follower answers', async () => {
   const answer = fc.oneof(
     fc.record({ type: fc.constantFrom('sent' as const, 'matched' as const), at: index }),
     fc.record({ type: fc.constant('refused' as const), at: index, hint: index }),
     fc.record({ type: fc.constantFrom('resume' as const, 'restart' as const, 'offered' as const), at: index }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(answer, { maxLength: 60 }), (answers) => {
       const progress = new Progress(10, { frames: 3, bytes: 1 << 20, promptMs: 500 })
       let now = 0
@@ -162,7 +162,7 @@ test('progress keeps match < next and at most a window in flight, whatever the f
   )
 })
 
-test('of two lineages exactly one prevails, whichever side compares them, and it is the outranking one if there is one', () => {
+test('of two lineages exactly one prevails, whichever side compares them, and it is the outranking one if there is one', async () => {
   const ids = ['a', 'b', 'c', 'd'] as unknown as LineageId[]
   const claim = fc.record({
     id: fc.constantFrom(...ids),
@@ -172,7 +172,7 @@ test('of two lineages exactly one prevails, whichever side compares them, and it
     durable: fc.boolean(),
     handover: fc.record({ mergesStates: fc.boolean(), first: fc.nat({ max: 3 }), forks: fc.array(fc.nat({ max: 3 })) }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(claim, claim, (a, b) => {
       fc.pre(a.id !== b.id)
       expect(prevails(a, b)).toBe(!prevails(b, a))
@@ -181,9 +181,9 @@ test('of two lineages exactly one prevails, whichever side compares them, and it
   )
 })
 
-test('sessions apply every number once, in whatever order and however often it arrives', () => {
+test('sessions apply every number once, in whatever order and however often it arrives', async () => {
   const arrival = fc.record({ number: fc.integer({ min: 1, max: 8 }), lowWater: fc.nat({ max: 4 }) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(arrival, { maxLength: 40 }), (arrivals) => {
       const sessions = new ClientSessions()
       sessions.open('s', 1)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, test } from 'vitest'
 import { joinTimeOf, newIncarnation } from '../../src/logic/membership/age.ts'
 import { chooseVoters, memoryUseOf } from '../../src/logic/membership/voter-selection.ts'
@@ -141,8 +141,8 @@ const fleets = fc
   )
   .map((members) => members.map((member, i) => ({ ...membersOf('a')[0], ...member, peerId: `${i}`, isVoter: i === 0 || member.isVoter })))
 
-test('the choice ignores the order of members, keeps to its limits, and comes to rest', { tags: ['slow'] }, () => {
-  fc.assert(
+test('the choice ignores the order of members, keeps to its limits, and comes to rest', { tags: ['slow'] }, async () => {
+  await fc.assert(
     fc.property(fleets, fc.constantFrom(undefined, 1, 2, 3, 4, 5), (fleet, replicas) => {
       const choose = (members) => chooseVoters(members, policyOf({ replicas })).voters
       expect(choose(fleet.toReversed())).toEqual(choose(fleet))

@@ -2,7 +2,7 @@
 import { runInNewContext } from 'node:vm'
 import { canonical, cbor } from '@mosaik/core'
 import { BOUNDED_CBOR, canonicalBounded } from '@mosaik/core/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import * as compare from '../../../collections/src/logic/values/compare.ts'
@@ -126,7 +126,7 @@ describe.each(ENCODERS)('%s has the bytes and refusals of the previous release',
   })
 })
 
-test.each([false, true])('cbor({ compatible: %s }) decodes what the previous release decodes (property)', (compatible) => {
+test.each([false, true])('cbor({ compatible: %s }) decodes what the previous release decodes (property)', async (compatible) => {
   const decoded = (codec, bytes) => {
     try {
       return codec({ compatible }).decode(bytes)
@@ -138,7 +138,7 @@ test.each([false, true])('cbor({ compatible: %s }) decodes what the previous rel
     expect(decoded(cbor, bytes)).toEqual(decoded(previous.cbor, bytes))
   }
   const dated = valuesOf(fc.oneof(date, fc.date(), fc.integer()))
-  fc.assert(
+  await fc.assert(
     fc.property(dated, (value) => judge(cbor().encode(value))),
     RUNS,
   )
@@ -149,10 +149,10 @@ test.each([false, true])('cbor({ compatible: %s }) decodes what the previous rel
     fc.constantFrom([0x80], [0xa0], [0x81, 0x80], [0xa1, 1, 0xa0], [0x1a, 0, 0, 0, 1], [0xa2, 1, 1, 1, 2]),
   )
   const nested = (depth, head, rest) => judge(Uint8Array.of(...Array(depth).fill(0x81), ...head, ...rest))
-  fc.assert(fc.property(fc.constantFrom(0, 61, 62, 63, 64), tag, content, nested), RUNS)
+  await fc.assert(fc.property(fc.constantFrom(0, 61, 62, 63, 64), tag, content, nested), RUNS)
 })
 
-test('stored data is completed and compared as in the previous release (property)', () => {
+test('stored data is completed and compared as in the previous release (property)', async () => {
   // Few names and shapes, so that the two values often have parts in common.
   const { data } = fc.letrec((tie) => ({
     data: fc.oneof(
@@ -174,5 +174,5 @@ test('stored data is completed and compared as in the previous release (property
       expect(compare.isCopyOf(stored, given)).toBe(previous.compare.isCopyOf(stored, given))
     }
   }
-  fc.assert(fc.property(data, data, judge), RUNS)
+  await fc.assert(fc.property(data, data, judge), RUNS)
 })

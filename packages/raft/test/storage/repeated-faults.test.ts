@@ -1,5 +1,5 @@
 import { simDisk, type DiskFault } from '@mosaik/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { fileLog } from '../../src/storage/file-log.ts'
@@ -30,7 +30,7 @@ function faultOf({ kind, call }: Life): DiskFault | undefined {
 
 it('a store that is reopened many times, each time with a fault, keeps every acknowledged write', { tags: ['slow'] }, async () => {
   await fc.assert(
-    fc.asyncProperty(fc.nat(), fc.constantFrom(4096, 100_000), fc.array(life, { maxLength: 8 }), async (seed, segmentBytes, lives) => {
+    fc.property(fc.nat(), fc.constantFrom(4096, 100_000), fc.array(life, { maxLength: 8 }), async (seed, segmentBytes, lives) => {
       const disk = simDisk({ seed })
       const history = new History()
       for (const each of [...lives, undefined]) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { sqlHandler } from '../../src/http/index.ts'
@@ -72,7 +72,7 @@ it('valid and damaged requests get a response, and a closed stream leaves no tra
     await client.execute('CREATE TABLE t (v UNIQUE)')
     await wait(5_000)
     const statuses = new Set<number>()
-    const property = fc.asyncProperty(fc.array(exchange, { minLength: 1, maxLength: 6 }), async (exchanges) => {
+    const property = fc.property(fc.array(exchange, { minLength: 1, maxLength: 6 }), async (exchanges) => {
       const batons: (string | null)[] = [null]
       for (const one of exchanges) {
         const baton = batons.at(one.damage?.kind === 'repeat' ? -2 : -1) ?? null

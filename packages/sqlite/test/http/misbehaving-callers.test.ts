@@ -1,5 +1,5 @@
 /** Callers that misbehave reach three replicas through a balancer that hides their disconnects, while the replicas stop and start. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { sqlHandler } from '../../src/http/index.ts'
@@ -109,7 +109,7 @@ async function play(seed: number, world: World): Promise<void> {
     if (isDone) reported.push(id)
     return isDone
   }
-  for (const plan of fc.sample(round, { seed, numRuns: ROUNDS, unbiased: true })) {
+  for (const plan of await fc.sample(round, { seed, numRuns: ROUNDS, plugins: [fc.unbiased()] })) {
     const faults = plan.callers.map((one) => run((id) => misbehave(connect(), id, one, wait)))
     let lastFault: number | undefined
     const ended = Promise.all([...faults, plan.stop && stopAndStart(plan.stop)]).then(() => (lastFault = now()))

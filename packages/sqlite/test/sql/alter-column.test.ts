@@ -1,6 +1,6 @@
 /** Compares `ALTER COLUMN … TO` with libSQL's. */
 import { createClient } from '@libsql/client'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { openTestSql } from '../../src/testing/index.ts'
@@ -26,7 +26,7 @@ const step = fc.oneof(
 
 it('changes a table as libSQL does, unless that leaves it broken', { tags: ['slow'] }, () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       definition,
       fc.constantFrom('', ', CHECK (id > 0)', ' -- note\n'),
       fc.array(step, { maxLength: 10 }),

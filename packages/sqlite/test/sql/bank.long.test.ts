@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { DatabaseFile } from '../../src/driver/database-file.ts'
@@ -190,7 +190,7 @@ async function playFaults(bank, run, wrong) {
   const { world, wait, members, pick } = bank
   // Two consecutive seeds share all faults between them.
   const pair = Math.ceil(world.seed / 2)
-  const [names] = fc.sample(fc.shuffledSubarray(Object.keys(FAULTS), { minLength: 8 }), { seed: pair, numRuns: 1 })
+  const [names] = await fc.sample(fc.shuffledSubarray(Object.keys(FAULTS), { minLength: 8 }), { seed: pair, numRuns: 1 })
   for (const fault of names.filter((_, i) => i % 2 === world.seed % 2)) {
     await wait(1_000 + world.prng.float() * 1_000)
     const to = join(temporary(), 'backup.db')

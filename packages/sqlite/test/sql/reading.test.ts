@@ -1,5 +1,5 @@
 import { DatabaseSync } from 'node:sqlite'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { StatementCompiler } from '../../src/driver/compiler.ts'
 import { parameterNames } from '../../src/logic/sql-text.ts'
@@ -36,7 +36,7 @@ it('refuses a write in a query that the scanner takes for a read', () => {
   expect(machine.query('SELECT v FROM t')).toEqual([1])
 })
 
-it('finds the parameters that SQLite finds', () => {
+it('finds the parameters that SQLite finds', async () => {
   using db = new DatabaseSync(':memory:')
   const suffix = fc
     .array(fc.constantFrom("'", '"', '--', '/*', ';', '[', '(', ':b'), { maxLength: 3 })
@@ -50,7 +50,7 @@ it('finds the parameters that SQLite finds', () => {
     parameter.map((parts) => parts.join('')),
     fc.constantFrom("':c'", '1 AS a$b', "'a' LIKE@n", '/* $d */ 1'),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(value, { minLength: 1 }), (values) => {
       const sql = `SELECT ${values.join(', ')}`
       const statement = db.prepare(sql)
