@@ -26,7 +26,7 @@ async function install(project, examples, files, packages) {
     mkdirSync(dirname(join(project.path, name)), { recursive: true })
     writeFileSync(join(project.path, name), text)
   }
-  await project.run('npm', 'install', '--no-audit', archive, '@types/node@24', ...packages)
+  await project.run('npm', 'install', '--no-audit', archive, '@types/node@26', ...packages)
 }
 
 /** Counts a visit, edits the route while the server runs, and expects the count to continue. */

@@ -9,7 +9,7 @@ import manifest from '../package.json' with { type: 'json' }
 import { createProjects } from './projects.ts'
 import type { Project } from './projects.ts'
 
-const NODES = ['24', '26']
+const NODES = ['26.1', '26']
 const LOWER = ['core', 'libp2p', 'discovery', 'streams', 'functions']
 const { platform, arch } = process
 /** The npm packages that contain Node and Bun as plain files, so that no install script has to download them. */
@@ -39,7 +39,7 @@ const outdated = projects.create('scoped-22', join(await program(`${NODE}@22`), 
 await projects.create('scoped-22').run('npm', 'install', ...lower)
 for (const name of LOWER) {
   const load = `import('@mosaik/${name}').catch((error) => console.log(error.message))`
-  expect(await outdated.run('node', '--eval', load), /^mosaik needs Node 24 or newer, but this is Node 22/)
+  expect(await outdated.run('node', '--eval', load), /^mosaik needs Node 26 or newer, but this is Node 22/)
 }
 
 const withPnpm = projects.create('pnpm')

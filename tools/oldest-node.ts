@@ -9,7 +9,7 @@ import { existsSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import manifest from '../package.json' with { type: 'json' }
 
-const VERSION = '24.16.0'
+const VERSION = '26.1.0'
 
 const root = dirname(import.meta.dirname)
 const directory = join(root, 'node_modules/.cache', `node-${VERSION}`)

@@ -56,5 +56,5 @@ jobs:
           node-version-file: .node-version
           package-manager-cache: false
       - run: npx -y pnpm@12 install --frozen-lockfile
-      # This installs Node 24.16, prints its version, and runs the tests on it.
+      # This installs Node 26.1, prints its version, and runs the tests on it.
       - run: node tools/oldest-node.ts

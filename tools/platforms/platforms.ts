@@ -22,7 +22,7 @@ export const BUN: Platform = { name: 'bun', command: [toolchain('@oven/bun-linux
 const DENO_FLAGS = ['net', 'env', 'read', 'write', 'sys', 'ffi'].map((name) => `--allow-${name}`)
 
 export const PLATFORMS: readonly Platform[] = [
-  { name: 'node-24', command: [fromNpm('node-24/bin/node')] },
+  { name: 'node-oldest', command: [fromNpm('node-oldest/bin/node')] },
   BUN,
   { name: 'deno', command: [toolchain('@deno/linux-x64-glibc/deno'), 'run', ...DENO_FLAGS] },
   {

@@ -93,7 +93,7 @@ function itBundles(projects: Projects, project: Project): void {
     expect(await elsewhere.run('node', bundle)).toMatch(/^3200 tls\n(?:.*listening without QUIC: .*@chainsafe\/libp2p-quic-.*\n){2}$/)
     // Only UPnP would load the code that read this file, so the test searches the bundle's text instead.
     expect(readFileSync(join(project.path, bundle), 'utf8').includes('../../package.json')).toBe(false)
-    await expect(project.run(join(TOOLS, 'node-22/bin/node'), bundle)).rejects.toThrow('Error: mosaik needs Node 24 or newer')
+    await expect(project.run(join(TOOLS, 'node-22/bin/node'), bundle)).rejects.toThrow('Error: mosaik needs Node 26 or newer')
   })
 }
 
@@ -103,8 +103,8 @@ function itRefusesRuntimes(project: Project): void {
     .map((entry) => join('mosaik', entry))
 
   describe.each([
-    ['node-18/bin/node', ['import'], 'Node 24', 'Node 18.20.8; upgrade Node'], // Node 18 cannot require() an ES module.
-    ['node-22/bin/node', ['import', 'require'], 'Node 24', 'Node 22.24.0; upgrade Node'],
+    ['node-18/bin/node', ['import'], 'Node 26', 'Node 18.20.8; upgrade Node'], // Node 18 cannot require() an ES module.
+    ['node-22/bin/node', ['import', 'require'], 'Node 26', 'Node 22.24.0; upgrade Node'],
     ['bun-old/bin/bun', ['import', 'require'], 'Bun 1.5', 'Bun 1.3.0; upgrade Bun'],
   ])('%s', (path, loaders, oldest, found) => {
     const runtime = join(TOOLS, path)

@@ -1,5 +1,5 @@
 # An exact version, because Node brings its own SQLite, and all replicas need the same.
-FROM node:26.10.0-slim
+FROM node:26.15.1-slim
 WORKDIR /app
 
 COPY package.json package-lock.json mosaik-*.tgz ./

@@ -9,7 +9,7 @@ function importOn(versions) {
 }
 
 it.each(['24.9.0', '24.12.0', '24.15.1', '25.9.0', '26.0.0'])('the import refuses Node %s, which cuts texts', (node) =>
-  expect(importOn({ node })).rejects.toMatchObject({ code: 'ERR_UNSUPPORTED', message: expect.stringMatching(`${node}.*Node 24.16`) }),
+  expect(importOn({ node })).rejects.toMatchObject({ code: 'ERR_UNSUPPORTED', message: expect.stringMatching(`${node}.*Node 26.1`) }),
 )
 
 it.each([
