@@ -1,6 +1,7 @@
 /** The data directories of a release, kept as one JSON file. */
 import { globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib'
 
 export function packStores(directory: string, file: string): void {
@@ -14,4 +15,11 @@ export function unpackStores(file: string, directory: string): void {
     mkdirSync(dirname(join(directory, path)), { recursive: true })
     writeFileSync(join(directory, path), brotliDecompressSync(Buffer.from(content, 'base64')), { mode: 0o600 })
   }
+}
+
+/** Returns the data that the frozen logs give with this version of SQLite. It differs in one time, which is 00:00:00 from 3.54 on. */
+export function asReplayed(data: unknown): unknown {
+  using db = new DatabaseSync(':memory:')
+  const midnight = String(db.prepare("SELECT time('2024-01-01 24:00:00') AS time").get()?.['time'])
+  return JSON.parse(JSON.stringify(data).replaceAll(',24:00:00,', `,${midnight},`))
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import * as node from '@mosaik/node'
 import { expect, it } from 'vitest'
 import * as sqlite from '../../src/index.ts'
-import { unpackStores } from '../stores.ts'
+import { asReplayed, unpackStores } from '../stores.ts'
 import { contents, fileIn, temporary } from '../support.ts'
 import { startMembers, STORES } from './program.ts'
 
@@ -17,7 +17,8 @@ function unpack() {
 }
 
 it('the logs of 0.9.0 replay to the rows that it had, and the group rises only when it is asked to', async () => {
-  const { directory, id, rows } = unpack()
+  const { directory, id, rows: frozen } = unpack()
+  const rows = asReplayed(frozen)
   expect(contents(fileIn(join(directory, 'a'))).outcomes).toHaveLength(1) // the other commands are only in the log
   await using members = await startMembers(current, directory)
   const [group] = members.groups

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import * as node from '@mosaik/node'
 import { expect, it } from 'vitest'
 import * as sqlite from '../../src/index.ts'
-import { unpackStores } from '../stores.ts'
+import { asReplayed, unpackStores } from '../stores.ts'
 import { contents, temporary } from '../support.ts'
 import { startMembers } from './program.ts'
 
@@ -32,7 +32,8 @@ async function expectWritesWithTime({ machine, sql, diary, groups }, levels) {
 }
 
 it.each(RELEASES)('the stores of $version open with the ids, data, times and random values that it had', async (release) => {
-  const { directory, ids, last } = unpack(release)
+  const { directory, ids, last: frozen } = unpack(release)
+  const last = asReplayed(frozen)
   const files = globSync(join(directory, 'a/**/state/*.db')).map(contents)
   expect(files.map(({ outcomes, notes }) => (outcomes ?? notes).length)).toEqual([1, 1]) // the other writes are only in the logs
   await using members = await startMembers(current, directory)

@@ -9,6 +9,7 @@ import { codeOf, column, withPods } from './pods.ts'
 
 const alter = (name, definition, table = 't') => `ALTER TABLE ${table} ALTER COLUMN ${name} TO ${name} ${definition}`.trim()
 const TEXTS = "SELECT sql FROM sqlite_schema WHERE name != '_mosaik' ORDER BY name"
+const ROWS = `SELECT quote(a) || '|' || quote("b c") || '|' FROM t`
 
 const definition = fc
   .tuple(
@@ -36,9 +37,13 @@ it('changes a table as libSQL does, unless that leaves it broken', { tags: ['slo
         const theirs = await stack.adopt(createClient({ url: ':memory:' }), (client) => client.close()).transaction()
         const schema = `CREATE TABLE p (id INTEGER PRIMARY KEY); INSERT INTO p VALUES (1);
         CREATE TABLE t (id INTEGER PRIMARY KEY, /* ( */ a ${first} , "b c" DEFAULT (1 + 2)${end})`
-        const stateOf = async (sql) => [await column(sql, TEXTS), await column(sql, 'SELECT quote(a) || quote("b c") FROM t')]
+        // Whether a whole REAL becomes an integer with its column's new type depends on the version of SQLite that stored it.
+        let hasLeftReal = false
+        const shown = (row) => (hasLeftReal ? row.replaceAll('.0|', '|') : row)
+        const stateOf = async (sql) => [await column(sql, TEXTS), (await column(sql, ROWS)).map(shown)]
         for (const sql of [ours, theirs]) await sql.executeMultiple(schema)
         for (const text of steps) {
+          hasLeftReal ||= text.startsWith('ALTER') && (await column(theirs, TEXTS)).join().includes(' real')
           await theirs.execute('SAVEPOINT step')
           let expected = await codeOf(theirs.execute(text))
           if ((await column(theirs, 'PRAGMA integrity_check'))[0] !== 'ok') {
