@@ -30,12 +30,12 @@ export function promote(q: QueueState, id: string): RefusalCode | undefined {
   return undefined
 }
 
-/** Lets the first jobs of a state wait again, without their priority, as on Redis. Returns whether there may be more. */
+/** Lets the first jobs of a state wait again. Returns whether there may be more. */
 export function moveToWait(q: QueueState, state: FinishedState | 'delayed', count: number, until: number | undefined): boolean {
   const jobs = q.upTo(state, until === undefined ? q.now : until + q.context.caller.skew, count)
   for (const job of jobs) {
     if (state !== 'delayed') reopen(q, job)
-    q.place(job, 'wait')
+    q.place(job, job.priority > 0 ? 'prioritized' : 'wait', job.priority)
     q.emit('waiting', { jobId: job.id, prev: state })
   }
   return jobs.length > 0 && jobs.length >= Math.min(count, PIECE)
