@@ -142,7 +142,7 @@ async function playTwins(seed) {
 }
 
 /** Other versions of SQLite must give these hashes too, since members may run any of them. */
-const PINNED = { 1: '7cab0f4d', 2: '0791d372', 3: '7f962c08', 4: '39feebd3', 5: '473897b2' }
+const PINNED = { 1: '0fcfaa80', 2: '076b05bd', 3: '7f962c08', 4: '56f0454e', 5: '0b89d63b' }
 
 it.each(seeds(sized(5, 20)))(
   'seed %d gives equal digests, running sums that equal whole ones, and checks that find each flip',
