@@ -1,5 +1,5 @@
 import { reopen } from './flows.ts'
-import { endDelay, enqueueByLifo, postpone } from './moves.ts'
+import { endDelay, enqueue, enqueueByLifo, postpone } from './moves.ts'
 import type { QueueState } from './queue-state.ts'
 import { type FinishedState, PIECE, RefusalCode, type StoredJob } from './records.ts'
 import { sortable } from './store.ts'
@@ -35,8 +35,7 @@ export function moveToWait(q: QueueState, state: FinishedState | 'delayed', coun
   const jobs = q.upTo(state, until === undefined ? q.now : until + q.context.caller.skew, count)
   for (const job of jobs) {
     if (state !== 'delayed') reopen(q, job)
-    q.place(job, job.priority > 0 ? 'prioritized' : 'wait', job.priority)
-    q.emit('waiting', { jobId: job.id, prev: state })
+    enqueue(q, job, state)
   }
   return jobs.length > 0 && jobs.length >= Math.min(count, PIECE)
 }
