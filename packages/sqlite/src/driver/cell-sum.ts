@@ -2,22 +2,28 @@
  * The *row sum* adds up a checksum of each row of the user's tables. A row is a *cell* of a b-tree, with the same bytes wherever it
  * lies, so the sum does not depend on the layout: a cell that has only moved cancels out. Members compare it, so it is a format.
  * A whole real counts as an integer, because versions of SQLite store it differently.
- *
- * https://sqlite.org/fileformat2.html#b_tree_pages
  */
 import { crc32 } from 'node:zlib'
-import { mix, PAGE, type PageReader } from '../logic/page-reader.ts'
+import { Cells, wordsOf } from '../logic/cells.ts'
+import { mix, type PageReader } from '../logic/page-reader.ts'
 import { compactReals, mayHaveWholeReal } from '../logic/whole-reals.ts'
 
 /** Length from which a call of `crc32` is quicker than the loop. */
 const LONG_BYTES = 256
-const MAX_VARINT_BYTES = 9
+
+interface PostponedRow {
+  readonly page: number
+  readonly index: number
+  readonly countsRowid: boolean
+}
 
 /** Gives the pages of one image their shares of the row sum. */
 export class CellSum {
   readonly #reader: PageReader
   readonly #tables: ReadonlyMap<number, boolean>
   readonly #overflow: Buffer
+  /** The large rows that `of` has left out, by their first overflow page and the checksum of their cell. */
+  readonly #postponed = new Map<string, PostponedRow>()
   /** A copy of the current row, if it must be rewritten. */
   #row = Buffer.alloc(0)
   #rowWords = wordsOf(this.#row)
@@ -29,78 +35,93 @@ export class CellSum {
     this.#overflow = Buffer.alloc(reader.image.pageSize)
   }
 
-  /** Returns the sum of a page's rows. The end of a large row is a summand of its own, which is left out unless it has `changed`. */
+  /**
+   * Returns the sum of a page's rows. The end of a large row is a summand of its own, which is left out unless it has `changed`.
+   * If such a row may have a whole real, all of it is left to `ofPostponed`.
+   */
   of(page: number, changed: ReadonlySet<number>): number {
     const countsRowid = this.#tables.get(this.#reader.rootOf(page))
     if (countsRowid === undefined) return 0
-    const bytes = this.#reader.load(page)
-    const words = wordsOf(bytes)
-    const kind = bytes[0]
-    if (kind !== PAGE.tableLeaf && kind !== PAGE.indexLeaf && kind !== PAGE.indexInterior) return 0
-    const childBytes = kind === PAGE.indexInterior ? 4 : 0
-    const cells = words.getUint16(3)
+    const cells = new Cells(this.#reader, page)
     let sum = 0
-    for (let cell = 0; cell < cells; cell++) {
-      let at = words.getUint16(8 + childBytes + 2 * cell) + childBytes
-      let length = 0
-      do length = length * 128 + ((bytes[at] as number) & 127)
-      while ((bytes[at++] as number) > 127)
-      const rowidAt = at
-      for (let byte = 128; kind === PAGE.tableLeaf && byte > 127 && at < rowidAt + MAX_VARINT_BYTES; at++) byte = bytes[at] as number
-      const rowidEnd = countsRowid ? at : rowidAt
-      const local = this.#reader.localBytes(kind, length)
-      const first = local < length ? words.getUint32(at + local) : 0
-      if (!mayHaveWholeReal(bytes, at, at + local)) {
-        sum = (sum + checksumOf(bytes, words, startOf(length, bytes, rowidAt, rowidEnd), at, at + local)) | 0
-        if (local < length && changed.has(first)) sum = (sum + this.#overflowChecksum(first, length - local)) | 0
-        continue
+    for (let index = 0; index < cells.count; index++) {
+      cells.moveTo(index)
+      const { bytes, rowAt, local, overflow } = cells
+      const hasSameEnd = overflow !== 0 && !changed.has(overflow)
+      if (!mayHaveWholeReal(bytes, rowAt, rowAt + local)) {
+        sum = (sum + cellChecksumOf(cells, countsRowid)) | 0
+        if (overflow !== 0 && !hasSameEnd) sum = (sum + this.#overflowChecksum(cells)) | 0
+      } else if (hasSameEnd) {
+        this.#postponed.set(`${overflow} ${cellChecksumOf(cells, countsRowid)}`, { page, index, countsRowid })
+      } else {
+        sum = (sum + this.#compactedChecksum(cells, this.#load(cells), countsRowid)) | 0
       }
-      const row = this.#rowBuffer(length)
-      bytes.copy(row, 0, at, at + local)
-      this.#readOverflow(first, length - local, (part, offset) => part.copy(row, local + offset))
-      // The other image may have this row without a whole real, and then leaves an unchanged end out.
-      if (local < length && !changed.has(first)) sum = (sum - endChecksumOf(row, local, length)) | 0
-      const compact = compactReals(row, length)
-      const split = this.#reader.localBytes(kind, compact)
-      sum = (sum + checksumOf(row, this.#rowWords, startOf(compact, bytes, rowidAt, rowidEnd), 0, split)) | 0
-      if (split < compact) sum = (sum + endChecksumOf(row, split, compact)) | 0
     }
     return sum
   }
 
-  #rowBuffer(length: number): Buffer {
+  /** Returns the sum of the postponed rows that the `other` image lacks. The rest would cancel out, so their ends are not read. */
+  ofPostponed(other: CellSum): number {
+    let sum = 0
+    for (const [key, { page, index, countsRowid }] of this.#postponed) {
+      if (other.#postponed.has(key)) continue
+      const cells = new Cells(this.#reader, page)
+      cells.moveTo(index)
+      const row = this.#load(cells)
+      // The other image may have this row without a whole real, and has then left its end out.
+      sum = (sum - endChecksumOf(row, cells.local, cells.length)) | 0
+      sum = (sum + this.#compactedChecksum(cells, row, countsRowid)) | 0
+    }
+    return sum
+  }
+
+  /** Returns both summands that the current row would have with integers for its whole reals. It overwrites `row`. */
+  #compactedChecksum(cells: Cells, row: Buffer, countsRowid: boolean): number {
+    const length = compactReals(row, cells.length)
+    const local = this.#reader.localBytes(cells.kind, length)
+    const checksum = checksumOf(row, this.#rowWords, startOf(length, cells, countsRowid), 0, local)
+    return local < length ? (checksum + endChecksumOf(row, local, length)) | 0 : checksum
+  }
+
+  /** Returns a buffer that begins with the whole current row. The next call overwrites it. */
+  #load(cells: Cells): Buffer {
+    const { bytes, rowAt, local, length } = cells
     if (length > this.#row.length) {
       this.#row = Buffer.alloc(length)
       this.#rowWords = wordsOf(this.#row)
     }
+    bytes.copy(this.#row, 0, rowAt, rowAt + local)
+    this.#readOverflow(cells, (part, offset) => part.copy(this.#row, local + offset))
     return this.#row
   }
 
-  #overflowChecksum(first: number, length: number): number {
+  #overflowChecksum(cells: Cells): number {
     let crc = 0
-    this.#readOverflow(first, length, (part) => (crc = crc32(part, crc)))
-    return mix(length, crc)
+    this.#readOverflow(cells, (part) => (crc = crc32(part, crc)))
+    return mix(cells.length - cells.local, crc)
   }
 
-  #readOverflow(first: number, length: number, take: (part: Buffer, offset: number) => void): void {
+  #readOverflow({ overflow, length, local }: Cells, take: (part: Buffer, offset: number) => void): void {
     const room = this.#reader.usable - 4
-    for (let page = first, offset = 0; offset < length && page !== 0; offset += room) {
+    const size = length - local
+    for (let page = overflow, offset = 0; offset < size && page !== 0; offset += room) {
       this.#reader.image.read(page, this.#overflow)
-      take(this.#overflow.subarray(4, 4 + Math.min(length - offset, room)), offset)
+      take(this.#overflow.subarray(4, 4 + Math.min(size - offset, room)), offset)
       page = this.#overflow.readUInt32BE()
     }
   }
 }
 
-function wordsOf(bytes: Buffer): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+/** Returns the checksum of a row's length, and of the current cell's rowid if that counts. */
+function startOf(length: number, { bytes, rowidAt, rowAt }: Cells, countsRowid: boolean): number {
+  let start = length | 0
+  if (countsRowid) for (let at = rowidAt; at < rowAt; at++) start = mix(start, bytes[at] as number)
+  return start
 }
 
-/** Returns the checksum of a row's length and of its rowid, which lies between `from` and `to`. */
-function startOf(length: number, bytes: Buffer, from: number, to: number): number {
-  let start = length | 0
-  for (let at = from; at < to; at++) start = mix(start, bytes[at] as number)
-  return start
+/** Returns the checksum of the current row as it is stored, without its end. */
+function cellChecksumOf(cells: Cells, countsRowid: boolean): number {
+  return checksumOf(cells.bytes, cells.words, startOf(cells.length, cells, countsRowid), cells.rowAt, cells.rowAt + cells.local)
 }
 
 function endChecksumOf(row: Buffer, from: number, to: number): number {

@@ -113,6 +113,7 @@ export class FileSums {
         change.rows = (change.rows + after.rows.of(page, changed) - before.rows.of(page, changed)) | 0
         change.pages = (change.pages + after.pages.of(page) - before.pages.of(page)) | 0
       }
+      change.rows = (change.rows + after.rows.ofPostponed(before.rows) - before.rows.ofPostponed(after.rows)) | 0
     } catch (error) {
       // A page is malformed. The file then fits neither sum, which the next comparison or check reports.
       if (!(error instanceof RangeError)) throw error

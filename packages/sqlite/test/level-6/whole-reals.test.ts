@@ -1,8 +1,11 @@
 /** Versions of SQLite store a whole REAL differently. A column without a type keeps both forms on every version. */
+import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { expect, it } from 'vitest'
+import { CellSum } from '../../src/driver/cell-sum.ts'
+import { PageReader } from '../../src/logic/page-reader.ts'
 import { saved } from '../support.ts'
-import { foreignFile, risen, started, sumsIn, upTo } from './files.ts'
+import { foreignFile, risen, rowsOf, started, sumsIn, upTo } from './files.ts'
 
 const EDGES = [7, 15, 23, 31, 47].flatMap((bits) => [2 ** bits - 1, -(2 ** bits), ...(bits < 47 ? [2 ** bits, -(2 ** bits) - 1] : [])])
 
@@ -47,4 +50,30 @@ it('other numbers differ', async () => {
 it('a real that stops being whole in place leaves the sum of a fresh row', async () => {
   const insert = (value) => `INSERT INTO t VALUES (${value}, zeroblob(5000))`
   expect(await rowSumAfter('(a, b)', insert('2.0'), 'UPDATE t SET a = 2.5')).toBe(await rowSumAfter('(a, b)', insert('2.5')))
+})
+
+it('a real that becomes whole in place does too', async () => {
+  const insert = (value) => `INSERT INTO t VALUES (${value}, zeroblob(5000))`
+  expect(await rowSumAfter('(a, b)', insert('2.5'), 'UPDATE t SET a = 2.0')).toBe(await rowSumAfter('(a, b)', insert('2')))
+})
+
+it('so does a change in place before a real in the end of a large row', async () => {
+  const insert = (text) => `INSERT INTO t VALUES ('${text}', zeroblob(5000), 3.0)`
+  expect(await rowSumAfter('(a, b, c)', insert('old'), "UPDATE t SET a = 'new'")).toBe(await rowSumAfter('(a, b, c)', insert('new')))
+})
+
+it('the unchanged large rows of a changed page are not read', () => {
+  const path = foreignFile('CREATE TABLE t (a, b); INSERT INTO t VALUES (zeroblob(408600), 0.5)', { autoVacuum: 2 })
+  const [[root]] = rowsOf(path, 'SELECT rootpage FROM sqlite_schema')
+  const file = readFileSync(path)
+  const read = new Set()
+  const image = {
+    pageSize: 4_096,
+    pages: file.length / 4_096,
+    read: (page, bytes) => read.add(page) && file.copy(bytes, 0, (page - 1) * 4_096, page * 4_096),
+  }
+  const [before, after] = [0, 1].map(() => new CellSum(new PageReader(image), new Map([[root, false]])))
+  const changed = new Set([root])
+  expect(after.of(root, changed) - before.of(root, changed) + after.ofPostponed(before) - before.ofPostponed(after)).toBe(0)
+  expect([...read].toSorted((a, b) => a - b)).toEqual([1, 2, root])
 })
