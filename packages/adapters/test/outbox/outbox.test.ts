@@ -275,60 +275,66 @@ describe('completing', () => {
       }))
 
   for (const way of ['openSql', 'a savepoint', 'Drizzle', 'a nested transaction of Drizzle', 'Kysely'])
-    it(`ends the transaction of a handler that catches the error of toComplete, in ${way}`, () =>
-      inShop(async ({ pod, sql, wait }) => {
-        const mails = await outboxOf(pod)
-        const orm = drizzle({ client: sql })
-        const kysely = new Kysely({ dialect: new LibsqlDialect({ client: sql }) })
-        const codes = []
-        const note = (error) => void codes.push((error.cause ?? error).code)
-        const ways = {
-          openSql: async (completion) => {
-            using tx = await sql.transaction()
-            await tx.execute('INSERT INTO effects VALUES (1)')
-            await tx.execute(completion).catch(note)
-            await tx.execute('INSERT INTO effects VALUES (2)').catch(note)
-            await tx.commit()
-          },
-          'a savepoint': async (completion) => {
-            using tx = await sql.transaction()
-            await tx.batch(['INSERT INTO effects VALUES (1)', 'SAVEPOINT completion'])
-            await tx.execute(completion).catch(async (error) => {
-              note(error)
-              await tx.execute('ROLLBACK TO completion').catch(() => {})
+    it.each([undefined, '0.13'])(
+      `ends the transaction of a handler that catches the error of toComplete, in ${way} (compatibleWith: %s)`,
+      (compatibleWith) =>
+        inShop(
+          async ({ pod, sql, wait }) => {
+            const mails = await outboxOf(pod)
+            const orm = drizzle({ client: sql })
+            const kysely = new Kysely({ dialect: new LibsqlDialect({ client: sql }) })
+            const codes = []
+            const note = (error) => void codes.push((error.cause ?? error).code)
+            const ways = {
+              openSql: async (completion) => {
+                using tx = await sql.transaction()
+                await tx.execute('INSERT INTO effects VALUES (1)')
+                await tx.execute(completion).catch(note)
+                await tx.execute('INSERT INTO effects VALUES (2)').catch(note)
+                await tx.commit()
+              },
+              'a savepoint': async (completion) => {
+                using tx = await sql.transaction()
+                await tx.batch(['INSERT INTO effects VALUES (1)', 'SAVEPOINT completion'])
+                await tx.execute(completion).catch(async (error) => {
+                  note(error)
+                  await tx.execute('ROLLBACK TO completion').catch(() => {})
+                })
+                await tx.execute('INSERT INTO effects VALUES (2)').catch(note)
+                await tx.commit()
+              },
+              Drizzle: (completion) =>
+                orm.transaction(async (tx) => {
+                  await tx.insert(effects).values({ n: 1 })
+                  await tx.run(completion).catch(note)
+                  await tx.insert(effects).values({ n: 2 }).catch(note)
+                }),
+              'a nested transaction of Drizzle': (completion) =>
+                orm.transaction(async (tx) => {
+                  await tx.insert(effects).values({ n: 1 })
+                  await tx.transaction((inner) => inner.run(completion).catch(note)).catch(() => {})
+                  await tx.insert(effects).values({ n: 2 }).catch(note)
+                }),
+              Kysely: (completion) =>
+                kysely.transaction().execute(async (tx) => {
+                  await tx.insertInto('effects').values({ n: 1 }).execute()
+                  await tx.executeQuery(completion).catch(note)
+                  await tx.insertInto('effects').values({ n: 2 }).execute().catch(note)
+                }),
+            }
+            mails.work(async (job) => {
+              await ways[way](mails.toComplete(job))
+              await ways[way](mails.toComplete(job)).catch(note)
             })
-            await tx.execute('INSERT INTO effects VALUES (2)').catch(note)
-            await tx.commit()
+            await sql.execute(mails.toAdd({ n: 1 }))
+            await wait(1_000)
+            expect(await effectsIn(sql)).toEqual([1, 2])
+            expect(codes).toEqual(['SQLITE_CONSTRAINT', 'TRANSACTION_CLOSED', 'TRANSACTION_CLOSED'])
+            expect(await dbOf(pod).writer(Mails, { copy: false }).fetchCounts()).toMatchObject({ completed: 1 })
           },
-          Drizzle: (completion) =>
-            orm.transaction(async (tx) => {
-              await tx.insert(effects).values({ n: 1 })
-              await tx.run(completion).catch(note)
-              await tx.insert(effects).values({ n: 2 }).catch(note)
-            }),
-          'a nested transaction of Drizzle': (completion) =>
-            orm.transaction(async (tx) => {
-              await tx.insert(effects).values({ n: 1 })
-              await tx.transaction((inner) => inner.run(completion).catch(note)).catch(() => {})
-              await tx.insert(effects).values({ n: 2 }).catch(note)
-            }),
-          Kysely: (completion) =>
-            kysely.transaction().execute(async (tx) => {
-              await tx.insertInto('effects').values({ n: 1 }).execute()
-              await tx.executeQuery(completion).catch(note)
-              await tx.insertInto('effects').values({ n: 2 }).execute().catch(note)
-            }),
-        }
-        mails.work(async (job) => {
-          await ways[way](mails.toComplete(job))
-          await ways[way](mails.toComplete(job)).catch(note)
-        })
-        await sql.execute(mails.toAdd({ n: 1 }))
-        await wait(1_000)
-        expect(await effectsIn(sql)).toEqual([1, 2])
-        expect(codes).toEqual(['SQLITE_CONSTRAINT', 'TRANSACTION_CLOSED', 'TRANSACTION_CLOSED'])
-        expect(await dbOf(pod).writer(Mails, { copy: false }).fetchCounts()).toMatchObject({ completed: 1 })
-      }))
+          { groups: { compatibleWith } },
+        ),
+    )
 
   it('does not take the return of an aborted handler for a completion', () =>
     inShop(async ({ pod, sql, wait }) => {

@@ -41,9 +41,9 @@ export interface Shop extends Tools {
 }
 
 /** Plays a story with replicas and two clients. */
-export function inShop(story: (shop: Shop) => Promise<void>, { replicas: count = 1, seed = 1 } = {}): Promise<void> {
+export function inShop(story: (shop: Shop) => Promise<void>, { replicas: count = 1, seed = 1, groups = {} } = {}): Promise<void> {
   const play = async (tools: Tools): Promise<void> => {
-    const replicas = await tools.start(count)
+    const replicas = await tools.start(count, groups)
     const pod = replicas.pop() as Pod
     const other = await tools.add('y')
     await Promise.all([...replicas, pod, other].map((each) => dbOf(each).ready()))

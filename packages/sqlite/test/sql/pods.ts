@@ -35,9 +35,9 @@ function podsOf(seed: number, options: Partial<SqlOptions>) {
     return { name, network, sql: open(network) }
   }
   /** Starts members, and then the client x. */
-  async function start(replicas = 3): Promise<Pod[]> {
+  async function start(replicas = 3, groups: SimNodeOptions['groups'] = {}): Promise<Pod[]> {
     const pods: Pod[] = []
-    for (const name of 'abc'.slice(0, replicas)) pods.push(await add(name, { replicas }))
+    for (const name of 'abc'.slice(0, replicas)) pods.push(await add(name, { replicas, groups }))
     pods.push(await add('x'))
     for (const { network } of pods) await network.ready()
     return pods
