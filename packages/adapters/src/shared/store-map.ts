@@ -235,7 +235,10 @@ export class StoreMap<V> implements StoreView<V> {
 
   /** Resolves with a view of `keys`, after this process's earlier writes to them. Without a copy, it is always a strong read. */
   async read(keys: readonly string[], isStrong: boolean = this.#init.isStrong): Promise<StoreView<V>> {
-    if (this.hasCopy && !isStrong && !keys.some((key) => this.isWriting(key))) return this
+    if (this.hasCopy && !isStrong && !keys.some((key) => this.isWriting(key))) {
+      this.#access.assertReadable()
+      return this
+    }
     const contents = await this.#order.read(keys.map(storedKey), (stored) => this.#contentsOf(stored, isStrong))
     const byKey = new Map(keys.map((key, at) => [key, contents[at]]))
     const get = (key: string): V | undefined => byKey.get(key)?.value
@@ -263,6 +266,7 @@ export class StoreMap<V> implements StoreView<V> {
     if (!(await this.#isLocal())) return yield* this.#scan(prefix, true)
     for (const key of this.localKeys(prefix)) {
       this.#access.assertCopy()
+      this.#access.assertReadable()
       if (this.has(key)) yield [key, this.get(key) as V]
     }
   }
@@ -285,7 +289,8 @@ export class StoreMap<V> implements StoreView<V> {
 
   /** Resolves with whether the copy can serve a read now. */
   async #isLocal(isStrong: boolean = this.#init.isStrong): Promise<boolean> {
-    if (this.hasCopy && isStrong) await this.current()
+    if (!isStrong) this.#access.assertReadable()
+    else if (this.hasCopy) await this.current()
     return this.hasCopy
   }
 

@@ -203,6 +203,7 @@ export class NodeDatabase extends OpenHandles implements Database {
   }
 
   list(): readonly CollectionInfo[] {
+    this.#replica.assertReadable()
     return listCollections(this.#replica.state.slots, (slot) => this.#slotReplicas.of(slot)?.replica.part?.hasCopy !== false)
   }
 

@@ -286,7 +286,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
       this.#context.readAfterClose()
     }
     const { replica, hasCopy } = this.#context
-    if (!replica.log.isCaughtUp) replica.log.group?.leadership.assertReadable()
+    replica.assertReadable()
     if (!hasCopy || replica.part !== undefined || replica.host.isEarly) this.#checkRead()
     return replica.state
   }
@@ -438,14 +438,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   }
 }
 
-showAs(CollectionHandle, (handle) => {
-  try {
-    return handle.snapshot()
-  } catch (error) {
-    if (MosaikError.is(error)) return error.message
-    throw error
-  }
-})
+showAs(CollectionHandle, (handle) => handle.snapshot())
 
 export function checkVersion(given: Version | Committed<unknown>, name: string = 'version'): Version {
   const version = typeof given === 'object' && given !== null && 'version' in given ? given.version : given

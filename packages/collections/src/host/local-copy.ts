@@ -183,6 +183,11 @@ export class LocalCopy<State> {
     return this.machine.state
   }
 
+  /** Throws `ERR_OFFLINE` while a member's state is unloaded, or is old although its node may have been reported ready. */
+  assertReadable(): void {
+    if (!this.log.isCaughtUp) this.log.group?.leadership.assertReadable()
+  }
+
   /** False while a database lacks the collection. */
   get exists(): boolean {
     return this.slot?.exists ?? true

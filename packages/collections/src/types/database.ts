@@ -71,7 +71,10 @@ export interface Database extends Collections {
   ): false extends Copy ? WithoutCopy<W> : W
   /** Resolves when `isOnline` is true. Rejects with `ERR_CLOSED`, the error that has ended the group, or a dropped copy's `ERR_FULL`. */
   ready(options?: WaitOptions): Promise<void>
-  /** Returns the collections of which this node has a copy, by name. A collection exists from its first write, worker or consumer. */
+  /**
+   * Returns the collections of which this node has a copy, by name. A collection exists from its first write, worker or consumer.
+   * On a replica, it throws `ERR_OFFLINE` when a collection's local reads do.
+   */
   list(): readonly CollectionInfo[]
   /** Resolves with all collections, after a strong read. */
   fetchList(options?: CallOptions): Promise<readonly CollectionInfo[]>

@@ -1,4 +1,5 @@
 // @module-tag slow
+import { inspect } from 'node:util'
 import { expect, it } from 'vitest'
 import { ledgerOf, ordersOf, outcome, story } from './pods.ts'
 
@@ -53,6 +54,8 @@ it(
     await first.ready()
     const expectOffline = async () => {
       expect(() => orders.get('price')).toThrow(expect.objectContaining({ code: 'ERR_OFFLINE' }))
+      expect(() => first.database('shop').list()).toThrow(expect.objectContaining({ code: 'ERR_OFFLINE' }))
+      expect(inspect(first.database('shop'))).toContain('has not caught up')
       expect(await outcome(weakly(ledger))).toBe('ERR_OFFLINE')
     }
     await expectOffline()

@@ -193,6 +193,8 @@ export interface MapStoreAccess<K, V> {
   readonly hasCopy: boolean
   /** Throws `ERR_OFFLINE` or `ERR_FULL` unless `hasCopy`. */
   assertCopy(): void
+  /** Throws `ERR_OFFLINE` where a replica's own local reads do. The reads below do not check that. */
+  assertReadable(): void
   get(key: K): V | undefined
   has(key: K): boolean
   /** Returns the text keys that start with `prefix`, and reads no others. */

@@ -32,6 +32,7 @@ export function storeAccess<K, V>(replica: LocalCopy<MapEntries<K, V>>, fetch: F
       return replica.part?.hasCopy !== false
     },
     assertCopy: () => replica.part?.assertCopy(),
+    assertReadable: () => replica.assertReadable(),
     get: (key) => replica.state.get(key),
     has: (key) => replica.state.has(key),
     keys(prefix) {
