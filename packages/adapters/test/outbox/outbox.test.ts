@@ -336,6 +336,22 @@ describe('completing', () => {
         ),
     )
 
+  it('ends a transaction that has no room for its toComplete', () =>
+    inShop(async ({ pod, sql, wait }) => {
+      const mails = await outboxOf(pod)
+      const codes = []
+      const note = (error) => void codes.push(error.code)
+      mails.work(async (job) => {
+        using tx = await sql.transaction()
+        await tx.execute('INSERT INTO effects SELECT 1 WHERE length(?)', [new Uint8Array(job.attempt === 1 ? 2 ** 24 - 5_000 : 1)])
+        await tx.execute(mails.toComplete(job, 'x'.repeat(10_000))).catch(note)
+        await tx.commit().catch(note)
+      })
+      await sql.execute(mails.toAdd({ n: 1 }))
+      await wait(60_000)
+      expect([await effectsIn(sql), codes]).toEqual([[1], ['SQLITE_TOOBIG', 'SQLITE_TOOBIG']])
+    }))
+
   it('does not take the return of an aborted handler for a completion', () =>
     inShop(async ({ pod, sql, wait }) => {
       const mails = await outboxOf(pod)
