@@ -46,7 +46,7 @@ export class Excuse {
   assertReadable(): void {
     const member = this.#member
     if (!this.#wasExcused || this.#hasCaughtUp || member.view.lineage === undefined || this.#isCurrent()) return
-    const advice = 'await when.online() before reading'
+    const advice = "await when.online() or the database's ready() before reading"
     throw new MosaikError('ERR_OFFLINE', `${member.env.title} has not caught up since this node started, so ${advice}: ${member.missing()}`)
   }
 
