@@ -10,13 +10,17 @@ import { reloadSchema, type SchemaText, withWritableSchema, writeSchemaTexts } f
 const SQLITE_CORRUPT = 11
 const LISTED = "SELECT schema, name, type FROM pragma_table_list(?) WHERE schema = coalesce(?, schema) ORDER BY schema = 'main'"
 const STORED = "SELECT rowid, sql FROM main.sqlite_schema WHERE type = 'table' AND name = ?"
-const COLUMN = "SELECT cid, upper(type) AS type, dflt_value FROM pragma_table_xinfo(?, 'main') WHERE name = ? COLLATE NOCASE"
+const COLUMN = "SELECT cid, upper(type) AS type, dflt_value, hidden FROM pragma_table_xinfo(?, 'main') WHERE name = ? COLLATE NOCASE"
 const INDEXES = "SELECT sql FROM main.sqlite_schema WHERE type = 'index' AND tbl_name = ? COLLATE NOCASE AND sql IS NOT NULL"
 const LAYOUT = `SELECT json_array(cid, pk, hidden) AS part FROM pragma_table_xinfo(:table, 'main') UNION ALL
   SELECT json_array(list.name, "unique", origin, seqno, cid, "desc", upper(coll), "key")
   FROM pragma_index_list(:table, 'main') AS list, pragma_index_xinfo(list.name, 'main') ORDER BY 1`
 /** The findings of `integrity_check` that are about pages or indexes, and not about a value. */
 const DAMAGE = /^\*\*\*|\bindex\b/
+/** The types with REAL affinity, and a few more: https://sqlite.org/datatype3.html#determination_of_column_affinity */
+const REAL = /REAL|FLOA|DOUB/
+/** The value of `hidden` for a generated column that is not stored. */
+const VIRTUAL = 2
 const REBUILD = 'create a new table, copy the rows, drop the old one and rename the new one'
 
 /** A change that fits the layout of its table. `sql` is the table's new text. */
@@ -25,6 +29,8 @@ export interface ColumnPlan extends SchemaText {
   readonly column: string
   /** Whether rows that are older than an ADD COLUMN would get another value. They lack the column, and read as its default. */
   readonly changesOldRows: boolean
+  /** Whether the column is stored, and its old type is a kind of REAL. */
+  readonly wasReal: boolean
 }
 
 const refusal = (table: string, column: string, why: string): Error => refused(`ALTER COLUMN ${column} of ${table}`, why)
@@ -52,7 +58,18 @@ export function planColumnChange(db: DatabaseSync, change: ColumnChange): Column
   if (lacksCounters || layoutIn(copy) !== layoutIn(db)) throw refusal(table, column, `it needs another index or layout; ${REBUILD}`)
   const fresh = copy.prepare(COLUMN).get(table, column)
   const changesOldRows = old['dflt_value'] !== fresh?.['dflt_value'] || (old['dflt_value'] !== null && old['type'] !== fresh?.['type'])
-  return { rowid: stored.rowid, sql, table, column, changesOldRows }
+  const wasReal = REAL.test(String(old['type'])) && Number(old['hidden']) !== VIRTUAL
+  return { rowid: stored.rowid, sql, table, column, changesOldRows, wasReal }
+}
+
+/**
+ * Counts the reals in a column that has been changed. Versions of SQLite store a whole REAL as a real or as an integer, and another
+ * type shows that. So members whose rows were equal until then may get different counts.
+ */
+export function keptReals(db: DatabaseSync, { table, column, wasReal }: ColumnPlan): number {
+  if (!wasReal) return 0
+  const count = `SELECT count(*) AS reals FROM main.${quotedName(table)} NOT INDEXED WHERE typeof(${quotedName(column)}) = 'real'`
+  return Number(db.prepare(count).get()?.['reals'])
 }
 
 /** Changes the table, or nothing if it throws. `beforeCheck` gets the statement that is about to check the rows. */

@@ -77,3 +77,16 @@ it('the unchanged large rows of a changed page are not read', () => {
   expect(after.of(root, changed) - before.of(root, changed) + after.ofPostponed(before) - before.ofPostponed(after)).toBe(0)
   expect([...read].toSorted((a, b) => a - b)).toEqual([1, 2, root])
 })
+
+it('members that have stored a REAL differently differ once ALTER COLUMN shows that, from level 6 on', async () => {
+  const digestAfter = async (value, type, level) => {
+    const schema = `CREATE TABLE t (x BLOB); INSERT INTO t VALUES (${value}), (0.5);
+      PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = 'CREATE TABLE t (x REAL)'`
+    const member = await started(dirname(foreignFile(schema)))
+    if (level === 6) await risen(member)
+    expect(member.run(`ALTER TABLE t ALTER COLUMN x TO x ${type}`, { level })).not.toBeInstanceOf(Error)
+    return member.hexDigest()
+  }
+  const differ = async (type, level) => (await digestAfter('5', type, level)) !== (await digestAfter('5.0', type, level))
+  expect([await differ('INTEGER', 6), await differ('REAL NOT NULL', 6), await differ('INTEGER', 5)]).toEqual([true, false, false])
+})
