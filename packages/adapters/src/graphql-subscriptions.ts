@@ -115,10 +115,9 @@ class MosaikPubSub extends library.PubSubEngine {
     const deliver = (message: Message): unknown => {
       const channel = pattern === undefined ? String(trigger) : message[2]
       if (matches?.(channel) === false) return undefined
-      const payloads = this.#payloads.get(message) ?? new Map<string | undefined, unknown>()
-      if (!payloads.has(pattern))
-        this.#payloads.set(message, payloads.set(pattern, this.#parse(message, { pattern, channel }, endpoint.logger)))
-      return onMessage(payloads.get(pattern) as never)
+      const payloads = this.#payloads.getOrInsertComputed(message, () => new Map())
+      const payload = payloads.getOrInsertComputed(pattern, () => this.#parse(message, { pattern, channel }, endpoint.logger))
+      return onMessage(payload as never)
     }
     const subjects = pattern === undefined ? subjectsOf(trigger) : ['*']
     this.#subscriptions.set(

@@ -120,9 +120,8 @@ export class SendWindow {
 
   #learn(trader: string, expected: number, rejected: number): void {
     this.#unknown.delete(trader)
-    const known = this.#traders.get(trader) ?? { expected, rejected, rejectedBefore: rejected }
+    const known = this.#traders.getOrInsert(trader, { expected, rejected, rejectedBefore: rejected })
     known.expected = Math.max(known.expected, expected)
     known.rejected = Math.max(known.rejected, rejected)
-    this.#traders.set(trader, known)
   }
 }

@@ -92,11 +92,8 @@ export class StreamLimits {
   }
 
   #countsOf(connection: object, direction: Direction): StreamCounts[] {
-    let counts = this.#connections.get(connection)
-    if (counts === undefined) {
-      counts = { inbound: new StreamCounts(PER_CONNECTION), outbound: new StreamCounts(PER_CONNECTION) }
-      this.#connections.set(connection, counts)
-    }
+    const counts = this.#connections.getOrInsertComputed(connection, () => ({
+inbound: new StreamCounts(PER_CONNECTION), outbound: new StreamCounts(PER_CONNECTION) }))
     return direction === 'inbound' ? [counts.inbound, this.#inbound] : [counts.outbound]
   }
 }

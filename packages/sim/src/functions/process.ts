@@ -236,7 +236,5 @@ const definitions = new WeakMap<FunctionPlan, Plain | Streaming>()
 
 function definitionOf(plan: FunctionPlan): Plain | Streaming {
   const define = plan.isStreaming ? defineStreamingFunction : defineFunction
-  const definition = definitions.get(plan) ?? define<CallScript, CallAnswer, CallAnswer>(plan.name, {}, { idempotent: plan.isIdempotent })
-  definitions.set(plan, definition)
-  return definition
+  return definitions.getOrInsertComputed(plan, () => define<CallScript, CallAnswer, CallAnswer>(plan.name, {}, { idempotent: plan.isIdempotent }))
 }

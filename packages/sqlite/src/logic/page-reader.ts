@@ -96,13 +96,11 @@ export class PageReader {
   }
 
   #map(map: number): Buffer {
-    let bytes = this.#maps.get(map)
-    if (bytes === undefined) {
-      bytes = Buffer.alloc(this.image.pageSize)
+    return this.#maps.getOrInsertComputed(map, () => {
+      const bytes = Buffer.alloc(this.image.pageSize)
       this.image.read(map, bytes)
-      this.#maps.set(map, bytes)
-    }
-    return bytes
+      return bytes
+    })
   }
 }
 

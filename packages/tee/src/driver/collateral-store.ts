@@ -212,11 +212,7 @@ class Store implements CollateralStore {
 
   /** Fetches the collateral for this cache key. Concurrent callers share one request. */
   #fetch(key: string, evidence: Evidence): Promise<Entry> {
-    const known = this.#fetching.get(key)
-    if (known !== undefined) return known
-    const fetching = this.#fetchFromSources(key, copyOfEvidence(evidence)).finally(() => this.#fetching.delete(key))
-    this.#fetching.set(key, fetching)
-    return fetching
+    return this.#fetching.getOrInsertComputed(key, () => this.#fetchFromSources(key, copyOfEvidence(evidence)).finally(() => this.#fetching.delete(key)))
   }
 
   /**

@@ -69,9 +69,8 @@ function remembered<T>(known: Map<string, T>, text: string, read: () => T | unde
  * signature.
  */
 export function isNamedIssuer(issuer: Certificate, certificate: Certificate): boolean {
-  const known = issuers.get(certificate) ?? new WeakMap<Certificate, boolean>()
-  if (!known.has(issuer)) issuers.set(certificate, known.set(issuer, certificate.x509.checkIssued(issuer.x509)))
-  return known.get(issuer) === true
+  const known = issuers.getOrInsertComputed(certificate, () => new WeakMap())
+  return known.getOrInsertComputed(issuer, () => certificate.x509.checkIssued(issuer.x509))
 }
 
 export function isSignedBy(certificate: Certificate, issuer: Certificate): boolean {

@@ -139,11 +139,10 @@ export class TextStore {
 
   /** Each worker of a batch takes the first job of the same list, so they share one scan. */
   #firstUnwritten(prefix: string): TextEntry | undefined {
-    let front = this.#fronts.get(prefix)
-    if (front === undefined) {
+    const front = this.#fronts.getOrInsertComputed(prefix, () => {
       const rest = this.source.scan(prefix, {})[Symbol.iterator]()
-      this.#fronts.set(prefix, (front = { rest, entry: rest.next().value as TextEntry | undefined }))
-    }
+      return { rest, entry: rest.next().value as TextEntry | undefined }
+    })
     while (front.entry !== undefined && this.writes.has(front.entry[0])) front.entry = front.rest.next().value as TextEntry | undefined
     return front.entry
   }

@@ -153,7 +153,7 @@ export class LeaseExpiry {
       if (due.at <= now && spareUntil <= now) {
         due.at = now + RETRY_MS
         if (duties === undefined) this.#expire(id, due)
-        else byDuties.set(duties, (byDuties.get(duties) ?? new Map<string, OverdueLease>()).set(id, due))
+        else byDuties.getOrInsertComputed(duties, () => new Map()).set(id, due)
       }
       next = Math.min(next, Math.max(due.at, spareUntil))
     }

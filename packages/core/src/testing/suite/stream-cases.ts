@@ -163,11 +163,7 @@ export const streamCases: readonly EndpointCase[] = [
         for (let at = 0; at < sent.length; at += 50_000) await writer.write(sent.slice(at, at + 50_000))
         await writer.close()
       }
-      const read = async (stream: ByteStream): Promise<Uint8Array> => {
-        const chunks: Uint8Array[] = []
-        for await (const chunk of stream.readable) chunks.push(chunk)
-        return Buffer.concat(chunks)
-      }
+      const read = async (stream: ByteStream): Promise<Uint8Array> => Buffer.concat(await Array.fromAsync(stream.readable))
       const all = Promise.all([write(near), read(far), write(far), read(near)])
       const [, there, , back] = await rig.wait(all, 'all bytes to pass through the web streams', 15_000)
       assert.ok(Buffer.from(sent).equals(there), 'the acceptor received different bytes than the dialer sent')

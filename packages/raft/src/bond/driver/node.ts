@@ -69,7 +69,7 @@ class KnownMembers {
   }
 
   #add({ peerId, groups }: PeerEntry): void {
-    for (const groupId of groups) this.#advertisers.set(groupId, (this.#advertisers.get(groupId) ?? new Set<PeerId>()).add(peerId))
+    for (const groupId of groups) this.#advertisers.getOrInsertComputed(groupId, () => new Set()).add(peerId)
   }
 
   #remove({ peerId, groups }: PeerEntry): void {
@@ -111,10 +111,10 @@ class ConfigMismatchDetector {
   }
 
   #warn(group: LocalGroup, peerId: PeerId): void {
-    const warned = this.#warned.get(group) ?? new Set<PeerId>()
+    const warned = this.#warned.getOrInsertComputed(group, () => new Set())
     if (warned.has(peerId)) return
     if (warned.size >= MAX_WARNED_PEERS) warned.delete(warned.values().next().value as PeerId)
-    this.#warned.set(group, warned.add(peerId))
+    warned.add(peerId)
     this.#context.metrics.configMismatches.add()
     this.#context.logger.warn(
       '%s has the key of %s but different settings, so the two nodes form separate groups; give both the same machine (its name and version, or the kind of collection) and the same consensus, sync and requireTicket options',
@@ -216,12 +216,7 @@ export class BondNode implements PeerStateHost, PeerFollower {
 
   /** Returns the state for a peer, creating it if needed. */
   ensurePeer(peerId: PeerId): PeerState {
-    let peerState = this.#peerStates.get(peerId)
-    if (peerState === undefined) {
-      peerState = new PeerState(this, peerId)
-      this.#peerStates.set(peerId, peerState)
-    }
-    return peerState
+    return this.#peerStates.getOrInsertComputed(peerId, () => new PeerState(this, peerId))
   }
 
   /** Returns the state for a peer, if this node has or wants a bond with it. */

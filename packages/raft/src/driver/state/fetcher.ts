@@ -242,7 +242,7 @@ export class SnapshotFetcher {
       }
       this.#asked.delete(part)
       this.#window = Math.max(1, this.#window / 2)
-      this.#late.set(part, (this.#late.get(part) ?? new Set()).add(peer))
+      this.#late.getOrInsertComputed(part, () => new Set()).add(peer)
       this.#failed(peer, part, `has not answered for ${sync.fetchTimeout} ms`, false)
     })
     this.#asked.set(part, { peer, cancel })
@@ -382,10 +382,6 @@ class SnapshotSources {
   }
 
   #of(peer: PeerId): Source {
-    const known = this.#sources.get(peer)
-    if (known !== undefined) return known
-    const source: Source = { asked: 0, failures: 0, retryAt: 0, isGone: false }
-    this.#sources.set(peer, source)
-    return source
+    return this.#sources.getOrInsertComputed(peer, () => ({ asked: 0, failures: 0, retryAt: 0, isGone: false }))
   }
 }

@@ -140,11 +140,7 @@ export class GroupMetrics implements TrafficCounter {
   /** Adds to a counter, which is created on first use. */
   count(name: string, n = 1): void {
     if (n === 0) return
-    let counter = this.#counters.get(name)
-    if (counter === undefined) {
-      counter = this.#metrics.counter(`${PREFIX}.${name}`, this.#labels)
-      this.#counters.set(name, counter)
-    }
+    const counter = this.#counters.getOrInsertComputed(name, () => this.#metrics.counter(`${PREFIX}.${name}`, this.#labels))
     counter.add(n)
   }
 

@@ -148,8 +148,7 @@ class RecentBatches {
    */
   lowest({ session, number }: BatchName): number {
     const at = this.#at++
-    const own = this.#bySession.get(session) ?? []
-    if (own.length === 0) this.#bySession.set(session, own)
+    const own = this.#bySession.getOrInsertComputed(session, () => [])
     while (own[0] !== undefined && own[0].at <= at - MAX_AWAITED) own.shift()
     own.push({ at, number })
     let lowest = number

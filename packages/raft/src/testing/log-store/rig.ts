@@ -68,8 +68,6 @@ export async function assertCode(call: () => unknown, code: string): Promise<Mos
   return assert.fail(`the call succeeded, but should have failed with ${code}`)
 }
 
-export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {
-  const all: Uint8Array[] = []
-  for await (const chunk of chunks) all.push(new Uint8Array(chunk))
-  return all
+export function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {
+  return Array.fromAsync(chunks, (chunk) => new Uint8Array(chunk))
 }

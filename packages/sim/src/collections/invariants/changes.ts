@@ -17,8 +17,7 @@ export const changes: CollectionInvariant = {
     const models = new WeakMap<ChangeReader, Model>()
     return {
       onChange: (reader, change) => {
-        const model = models.get(reader) ?? loaded(reader.run, reader.from.shown)
-        models.set(reader, model)
+        const model = models.getOrInsertComputed(reader, () => loaded(reader.run, reader.from.shown))
         const problem = problemOf(reader, model, change)
         if (problem !== undefined) fail(`a reader at ${reader.run.name} received ${problem}`)
       },

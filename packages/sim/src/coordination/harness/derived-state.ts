@@ -67,8 +67,7 @@ function checkCollection({ kind, state, time }: Machine, compare: Compare): void
 function checkBytes({ memory, slots }: DatabaseState, overheads: Map<string, number>, compare: Compare): void {
   let [bytes, heapBytes] = [0, 0]
   for (const { kind, machine, bytes: counted } of slots.existing.values()) {
-    const overhead = overheads.get(kind) ?? counted - machine.bytes
-    overheads.set(kind, overhead)
+    const overhead = overheads.getOrInsertComputed(kind, () => counted - machine.bytes)
     bytes += overhead + machine.bytes
     heapBytes += overhead + machine.heapBytes
   }

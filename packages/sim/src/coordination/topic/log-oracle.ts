@@ -59,8 +59,8 @@ export class LogOracle {
     // A member that is offline may be between two lineages, so its positions may belong to either.
     if (!handle.isOnline) return
     const run = this.#run
-    const log = this.#logs.get(lineage) ?? this.#logs.set(lineage, new Map()).get(lineage)
-    const [known, append] = [log?.get(position), this.#values[value] as AppendedValue]
+    const log = this.#logs.getOrInsertComputed(lineage, () => new Map())
+    const [known, append] = [log.get(position), this.#values[value] as AppendedValue]
     if (known !== undefined && known.value !== value)
       run.violate('one-log', `${name} has the value ${value} at position ${position}, where another member has ${known.value}`)
     if (known !== undefined) return
@@ -71,7 +71,7 @@ export class LogOracle {
       run.violate('one-log', `${name} has the value ${value} at the positions ${other} and ${position}`)
     if (other === undefined && [...append.positions.values()].some((earlier) => earlier !== position)) run.count('entries moved by a merge')
     append.positions.set(lineage, position)
-    log?.set(position, { value, seenAt: run.now })
+    log.set(position, { value, seenAt: run.now })
   }
 
   /** Checks the retention on a member of a steady group. */
@@ -86,7 +86,7 @@ export class LogOracle {
       if (start !== Math.max(0, end - entries)) run.violate('retention-holds', `${name} keeps the positions from ${start} to ${end}`)
       return
     }
-    const [oldest, dropped] = [start < end ? log?.get(start) : undefined, log?.get(start - 1)]
+    const [oldest, dropped] = [start < end ? log.get(start) : undefined, log.get(start - 1)]
     if (oldest !== undefined && run.interruptions.isOverdue(oldest.seenAt, age))
       run.violate('retention-holds', `${name} keeps position ${start} after ${Math.round(run.now - oldest.seenAt)} ms`)
     if (dropped !== undefined && run.interruptions.isEarly((this.#values[dropped.value] as AppendedValue).calledAt, age))

@@ -66,9 +66,7 @@ export const currentReads: MemberInvariant = {
     const known = new Map<string, { readonly at: number; readonly index: number }[]>()
     const stepsOf = ({ plan }: MemberRun, lineage: string): { readonly at: number; readonly index: number }[] => {
       const key = `${plan.index} ${lineage}`
-      const steps = known.get(key) ?? []
-      known.set(key, steps)
-      return steps
+      return known.getOrInsertComputed(key, () => [])
     }
     const learn = (run: MemberRun, lineage: string, index: number): void => {
       const steps = stepsOf(run, lineage)

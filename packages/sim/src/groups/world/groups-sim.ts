@@ -158,9 +158,7 @@ export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
   }
 
   fileOn(disk: string): ModelFile {
-    const file = this.#files.get(disk) ?? {}
-    this.#files.set(disk, file)
-    return file
+    return this.#files.getOrInsertComputed(disk, () => ({}))
   }
 
   enter(proc: MemberProcess): Groups {

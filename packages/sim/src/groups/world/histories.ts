@@ -16,9 +16,7 @@ export class Histories {
   /** Records that a machine has applied a change to the state `before`. Returns the new state. */
   extend(before: History | undefined, last: Applied): History {
     const key = keyOf({ index: last.entry.index, offset: last.offset, chain: last.chain })
-    const history = this.#known.get(key) ?? { last, before }
-    this.#known.set(key, history)
-    return history
+    return this.#known.getOrInsertComputed(key, () => ({ last, before }))
   }
 
   /** Returns undefined for the empty state. */

@@ -204,9 +204,7 @@ export class GroupOracle {
   apply(applied: Applied): void {
     const { entry, offset, change } = applied
     entry.applied[offset] = applied
-    const places = this.places.get(change.id)
-    if (places === undefined) this.places.set(change.id, [applied])
-    else places.push(applied)
+    this.places.getOrInsertComputed(change.id, () => []).push(applied)
   }
 
   /** Yields the applied changes of a lineage, including those inherited from its ancestors. */

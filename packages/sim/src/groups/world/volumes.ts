@@ -61,8 +61,7 @@ export class Volumes {
       onCommit: (run, entry) => this.#onCommit(run, entry),
       onEvent: (run, event) => {
         if (event.type !== 'leader' || event.leader !== run.proc.peerId) return
-        const leaders = this.#leaders.get(event.term) ?? new Set()
-        this.#leaders.set(event.term, leaders.add(run))
+        const leaders = this.#leaders.getOrInsertComputed(event.term, () => new Set()).add(run)
         if (leaders.size === 2) this.#sim.tally('repeated terms')
       },
       onApply: (run, applied) => {
@@ -93,9 +92,7 @@ export class Volumes {
   }
 
   #volumeOf(machine: MemberMachine): Volume {
-    const volume = this.#byDisk.get(diskOf(machine, 0)) ?? { machine, changes: new Map(), due: new Set(), committed: START, start: 0 }
-    this.#byDisk.set(diskOf(machine, 0), volume)
-    return volume
+    return this.#byDisk.getOrInsertComputed(diskOf(machine, 0), () => ({ machine, changes: new Map(), due: new Set(), committed: START, start: 0 }))
   }
 
   #onOpened(run: MemberRun): void {
@@ -166,8 +163,6 @@ export class Volumes {
 
   #idsIn(entry: SeenEntry): readonly number[] {
     const { data } = entry
-    const ids = this.#ids.get(entry) ?? (data.kind === 'commands' ? data.payloads.map((bytes) => COMMANDS.decode(bytes).id) : [])
-    this.#ids.set(entry, ids)
-    return ids
+    return this.#ids.getOrInsertComputed(entry, () => (data.kind === 'commands' ? data.payloads.map((bytes) => COMMANDS.decode(bytes).id) : []))
   }
 }

@@ -61,8 +61,7 @@ export const admission: NetworkInvariant = {
 }
 
 function note(views: WeakMap<NodeProcess, Map<PeerId, View>>, proc: NodeProcess, catalog: Catalog, now: number): void {
-  const known = views.get(proc) ?? new Map<PeerId, View>()
-  views.set(proc, known)
+  const known = views.getOrInsertComputed(proc, () => new Map<PeerId, View>())
   for (const [peer, view] of known) if (view.entry !== undefined && !catalog.has(peer)) known.set(peer, { entry: undefined, since: now })
   for (const entry of catalog) if (known.get(entry.peerId)?.entry !== entry) known.set(entry.peerId, { entry, since: now })
 }

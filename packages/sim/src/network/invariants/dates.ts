@@ -17,8 +17,7 @@ export const dates: NetworkInvariant = {
       onEvent: (proc, event) => {
         if ((event.type !== 'discovered' && event.type !== 'updated') || !event.entry.signed) return
         const { peerId, updatedAt } = event.entry
-        const known = taken.get(proc) ?? new Map<PeerId, number>()
-        taken.set(proc, known)
+        const known = taken.getOrInsertComputed(proc, () => new Map<PeerId, number>())
         if (known.get(peerId) === updatedAt) return
         known.set(peerId, updatedAt)
         const { purgeAfter, maxTimeDrift } = sim.plan.discovery

@@ -51,7 +51,5 @@ export const departures: NetworkInvariant = {
 }
 
 function setOf(map: Map<PeerId, Set<number>>, peer: PeerId): Set<number> {
-  const found = map.get(peer) ?? new Set<number>()
-  map.set(peer, found)
-  return found
+  return map.getOrInsertComputed(peer, () => new Set<number>())
 }

@@ -9,8 +9,7 @@ export const order: NetworkInvariant = {
     return {
       onArrival: ({ run }, { item, state, undelivered }, producer) => {
         const name = `consumer ${run.id} on ${run.proc.name} received item #${item.seq} of producer ${producer.id}`
-        const ofRun = newest.get(run) ?? new Map<number, number>()
-        newest.set(run, ofRun)
+        const ofRun = newest.getOrInsertComputed(run, () => new Map<number, number>())
         const last = ofRun.get(item.run)
         if (last !== undefined && item.seq <= last) fail(`${name} twice or out of order, after item #${last}`)
         if (state === 'refused') fail(`${name}, which the producer had refused`)

@@ -3,7 +3,6 @@ import type { Version } from '@mosaik/node'
 import type { RunReporter } from '../rules.ts'
 import type { DrawnWrite } from '../writes.ts'
 import { writeText, versionText } from './calls.ts'
-import { ensure } from './ensure.ts'
 
 /** A write with its version and result. The values come either from the write call itself or from `changes()`. */
 interface Outcome {
@@ -39,7 +38,7 @@ export class CallResults {
    * replica made its calls.
    */
   returned(number: number, outcome: Outcome): void {
-    const calls = ensure(this.#answered, outcome.version.lineage, () => [])
+    const calls = this.#answered.getOrInsertComputed(outcome.version.lineage, () => [])
     const at = calls.findLastIndex((call) => call.number < number) + 1
     calls.splice(at, 0, { ...outcome, number })
     this.#checkOrder(calls[at - 1], outcome)

@@ -1,7 +1,6 @@
 import type { RunReporter } from '../rules.ts'
 import { writeText } from './calls.ts'
 import type { RecordedCall } from './calls.ts'
-import { ensure } from './ensure.ts'
 
 const GRACEFUL_PAUSE_MS = 1_000
 const KILL_PAUSE_MS = 3_000
@@ -73,7 +72,7 @@ export class Availability {
    * a fault or an operation explains it.
    */
   sawLineage(collection: string, lineage: string): void {
-    const known = ensure(this.#lineages, collection, () => new Set())
+    const known = this.#lineages.getOrInsertComputed(collection, () => new Set())
     if (known.has(lineage)) return
     known.add(lineage)
     this.#reporter.count('lineages')
@@ -105,7 +104,7 @@ export class Availability {
 
   answered(collection: string, lineage: string, call: RecordedCall): void {
     this.sawLineage(collection, lineage)
-    const turns = ensure(this.#turns, collection, () => [])
+    const turns = this.#turns.getOrInsertComputed(collection, () => [])
     if (turns.at(-1)?.lineage !== lineage) turns.push({ lineage, firstEndedAt: call.endedAt, lastEndedAt: 0, lastCalledAt: 0 })
     const turn = turns.at(-1) as Turn
     turn.lastEndedAt = call.endedAt

@@ -2,7 +2,6 @@ import type { Version } from '@mosaik/node'
 import type { RunReporter } from '../rules.ts'
 import type { DrawnWrite } from '../writes.ts'
 import { valueNumberOf } from './content.ts'
-import { ensure } from './ensure.ts'
 
 export interface RecordedCall extends DrawnWrite {
   readonly caller: string
@@ -117,7 +116,7 @@ export class CallLog {
       const used = new Map<string, Set<RecordedCall>>()
       for (const { version, at, removed } of runs.values()) {
         if (told.has(version.index)) continue
-        const spent = ensure(used, version.lineage, () => new Set())
+        const spent = used.getOrInsertComputed(version.lineage, () => new Set())
         const open = calls.filter((call) => call.at <= at && !spent.has(call))
         const call =
           open.find(({ state }) => state === 'unknown' || state === 'pending') ??
@@ -136,6 +135,6 @@ export class CallLog {
   }
 
   #of(write: Pick<DrawnWrite, 'method' | 'args'>): Alike {
-    return ensure(this.#alike, writeText(write), () => ({ calls: [], runs: new Map() }))
+    return this.#alike.getOrInsertComputed(writeText(write), () => ({ calls: [], runs: new Map() }))
   }
 }

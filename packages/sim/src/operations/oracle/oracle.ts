@@ -5,7 +5,6 @@ import type { DrawnWrite } from '../writes.ts'
 import { CallLog, writeText, versionText } from './calls.ts'
 import type { RecordedCall } from './calls.ts'
 import type { Content, WriteEffect } from './content.ts'
-import { ensure } from './ensure.ts'
 
 /**
  * An event in the life of a value, as a signed number: `v` means that value v was stored; `-v` means that it was
@@ -117,7 +116,7 @@ export class Oracle {
     for (const fact of [...added, ...removed.map((value) => -value)]) {
       if (isCurrent && fact > 0 && copy.facts.has(-fact)) this.#checkReturn(fact, `${writeText(write)} at ${versionText(version)}`)
       this.#learn(copy, fact)
-      if (isCurrent) ensure(this.#lineage(version), fact, () => version.index)
+      if (isCurrent) this.#lineage(version).getOrInsert(fact, version.index)
     }
   }
 
@@ -284,7 +283,7 @@ export class Oracle {
     if (value.wasShown) return
     value.wasShown = true
     value.key = key
-    ensure(this.#valuesOfKey, key, () => []).push(number)
+    this.#valuesOfKey.getOrInsertComputed(key, () => []).push(number)
   }
 
   #keyOf({ method, args }: Pick<DrawnWrite, 'method' | 'args'>, value: number): number {
@@ -295,17 +294,17 @@ export class Oracle {
   }
 
   #learn(copy: DataCopy, fact: Fact): void {
-    ensure(copy.facts, fact, () => this.#reporter.now)
+    copy.facts.getOrInsert(fact, this.#reporter.now)
     this.#facts.add(fact)
     this.#forfeited.delete(fact)
   }
 
   #lineage({ lineage }: Version): Map<Fact, number> {
-    return ensure(this.#lineages, lineage, () => new Map())
+    return this.#lineages.getOrInsertComputed(lineage, () => new Map())
   }
 
   #value(number: number): Value {
-    return ensure(this.#values, number, () => ({
+    return this.#values.getOrInsertComputed(number, () => ({
       calls: [],
       key: undefined,
       droppedAt: undefined,

@@ -65,8 +65,7 @@ export class StreamRelay {
         () => {}, // the call has ended
       )
       const passed: Passed = [batonText({ state: place, areKeysOff: false }), kind, body]
-      const pieces: Uint8Array[] = []
-      for await (const piece of this.#caller.call(passed, { peer, signal: within })) pieces.push(piece)
+      const pieces = await Array.fromAsync(this.#caller.call(passed, { peer, signal: within }))
       return pieces.length === 0 ? undefined : Buffer.concat(pieces)
     } catch (error) {
       if (!isSent || NOT_RUN.includes((error as MosaikError).code)) return undefined

@@ -35,7 +35,7 @@ export class RemovalLog {
   #size = 0
 
   add(owner: string, removal: Removal): void {
-    if (this.#newer.get(owner)?.push(removal) === undefined) this.#newer.set(owner, [removal])
+    this.#newer.getOrInsertComputed(owner, () => []).push(removal)
     this.#size += (removal.text?.length ?? 0) + 32
     if (this.#size < GENERATION_SIZE) return
     this.#older = this.#newer
