@@ -1,7 +1,6 @@
 import { refuserOf } from './logic/refusal.ts'
 import { sha384 } from './pki/signature.ts'
 import { readEventLog } from './wire/event-log.ts'
-import { hex } from './wire/hex.ts'
 
 /**
  * An event in a guest's boot log. When the event happened, its digest was hashed into one of the guest's measurement
@@ -47,6 +46,6 @@ export function replayEventLog(log: Uint8Array): ReplayedLog {
       refuserOf('tdx', 'event log')('malformed', `an event names register ${register + 1}; expected 1 to ${REGISTERS}`)
     registers[register] = sha384(value, Buffer.from(digest, 'hex'))
   }
-  const [rtmr0 = '', rtmr1 = '', rtmr2 = '', rtmr3 = ''] = registers.map(hex)
+  const [rtmr0 = '', rtmr1 = '', rtmr2 = '', rtmr3 = ''] = registers.map((register) => register.toHex())
   return { rtmr0, rtmr1, rtmr2, rtmr3, events }
 }

@@ -14,7 +14,7 @@ import { isRawSignature } from './pki/signature.ts'
 import { readSnpCollateral, type ReadSnpCollateral } from './pki/snp-collateral.ts'
 import { amdRoots, rootsOf } from './pki/vendor-roots.ts'
 import type { Evidence, SnpCollateral, SnpPolicy, SnpVerdict } from './types.ts'
-import { hex, isZero } from './wire/hex.ts'
+import { isZero } from './wire/bytes.ts'
 import { readSnpReport, type SnpReport } from './wire/snp-report.ts'
 
 type SnpChain = readonly [key: Certificate, authority: Certificate, root: Certificate]
@@ -68,7 +68,7 @@ export function verifySnpWithRules(
     tcb: known.tcb,
     product,
     signer: report.signer,
-    chipId: hex(report.chipId),
+    chipId: report.chipId.toHex(),
     vmpl: report.vmpl,
     validUntil: Math.min(...chain.map(({ notAfter }) => notAfter), collateral.crl?.nextUpdate ?? Infinity),
   }
@@ -103,6 +103,6 @@ function checkChip({ tcb, chipId, signer }: SnpReport, key: Certificate): void {
   // - The platform hides its chip id by reporting zeros.
   const { chipId: certified = new Uint8Array() } = chip
   if (certified.length === 0 || compareBytes(certified, chipId.subarray(0, certified.length)) !== 0) {
-    refuseSnp('wrong-collateral', `the certificate ${key.name} is for the chip ${hex(certified)}, not for ${hex(chipId)}`)
+    refuseSnp('wrong-collateral', `the certificate ${key.name} is for the chip ${certified.toHex()}, not for ${chipId.toHex()}`)
   }
 }

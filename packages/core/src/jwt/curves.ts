@@ -23,7 +23,7 @@ export function ecPublicJwk(algorithm: EcAlgorithm, point: Uint8Array): EcJwk | 
 export function ecPrivateJwk(algorithm: EcAlgorithm, scalar: Uint8Array): EcJwk {
   const pair = createECDH(algorithm.curve)
   pair.setPrivateKey(scalar)
-  return { ...jwkOf(algorithm, pair.getPublicKey()), d: Buffer.from(scalar).toString('base64url') }
+  return { ...jwkOf(algorithm, pair.getPublicKey()), d: scalar.toBase64({ alphabet: 'base64url', omitPadding: true }) }
 }
 
 /** Returns true if `bytes` is a valid private scalar: at least 1 and less than the order of the curve. */

@@ -2,7 +2,7 @@ import { canonical, decodeCanonical } from '@mosaik/core'
 import { KEY_DIGITS } from '../logic/catalog/statement.ts'
 import type { ReportedSuspicion } from '../logic/suspicions.ts'
 import { MAX_SUSPICIONS_PER_MESSAGE } from './limits.ts'
-import { asBytes, asList, asTime, fromHex, toHex } from './primitives.ts'
+import { asBytes, asList, asTime } from './primitives.ts'
 
 const KEY_BYTES = KEY_DIGITS / 2
 /**
@@ -36,7 +36,7 @@ export function encodeSuspicions(suspicions: readonly ReportedSuspicion[]): Uint
   const view = new DataView(bytes.buffer)
   for (const [i, { key, statement, since, age }] of suspicions.entries()) {
     const at = i * SUSPICION_BYTES
-    bytes.set(fromHex(key + statement), at)
+    bytes.set(Uint8Array.fromHex(key + statement), at)
     view.setBigUint64(at + KEY_BYTES + STATEMENT_BYTES, BigInt(Math.floor(since)))
     view.setUint32(at + SUSPICION_BYTES - 4, Math.min(MAX_AGE, Math.max(0, Math.floor(age))))
   }
@@ -50,7 +50,7 @@ export function decodeSuspicions(message: Uint8Array): ReportedSuspicion[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   return Array.from({ length: bytes.length / SUSPICION_BYTES }, (_, i) => {
     const at = i * SUSPICION_BYTES
-    const digits = toHex(bytes.subarray(at, at + KEY_BYTES + STATEMENT_BYTES))
+    const digits = bytes.subarray(at, at + KEY_BYTES + STATEMENT_BYTES).toHex()
     return {
       key: digits.slice(0, KEY_DIGITS),
       statement: digits.slice(KEY_DIGITS),

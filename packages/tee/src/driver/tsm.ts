@@ -6,7 +6,6 @@ import { checkNames } from '../logic/options.ts'
 import { refuserOf } from '../logic/refusal.ts'
 import type { Evidence, Platform, QuoteProvider } from '../types.ts'
 import { readCertificateTable } from '../wire/certificate-table.ts'
-import { hex } from '../wire/hex.ts'
 
 /** The subset of `node:fs/promises` that is needed to use configfs. */
 export interface TsmFiles {
@@ -70,7 +69,7 @@ export async function tsmProvider(options: TsmOptions = {}): Promise<QuoteProvid
  * gets its own directory, since other processes may request reports at the same time.
  */
 async function withEntry<T>(directory: string, files: TsmFiles, work: (entry: string) => Promise<T>): Promise<T> {
-  const entry = `${directory}/mosaik-${hex(systemPrng.bytes(8))}`
+  const entry = `${directory}/mosaik-${systemPrng.bytes(8).toHex()}`
   try {
     await files.mkdir(entry)
     try {

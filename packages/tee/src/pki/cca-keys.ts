@@ -25,7 +25,7 @@ export function platformKey(name: string, text: string): KeyObject {
 export function realmKey({ key }: CcaRealm): KeyObject | undefined {
   try {
     const [curve, x, y] = key[0] === 4 ? pointOf(key) : coseKeyOf(key)
-    const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url')
+    const base64 = (bytes: Uint8Array): string => bytes.toBase64({ alphabet: 'base64url', omitPadding: true })
     return createPublicKey({ key: { kty: 'EC', crv: curve, x: base64(x), y: base64(y) }, format: 'jwk' })
   } catch {
     return undefined

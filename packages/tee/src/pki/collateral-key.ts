@@ -1,7 +1,6 @@
 import { refuseSnp, refuseTdx, refuserOf } from '../logic/refusal.ts'
 import type { SnpProduct } from '../logic/snp-product.ts'
 import type { Collateral, Evidence, SnpCollateral, SnpTcb, TdxCollateral } from '../types.ts'
-import { hex } from '../wire/hex.ts'
 import { readSnpReport } from '../wire/snp-report.ts'
 import { readTdxQuote } from '../wire/tdx-quote.ts'
 import { readCertificate, readCertificates } from './certificate.ts'
@@ -54,7 +53,7 @@ export function snpChipType(report: Uint8Array): SnpChipType {
       'unsupported',
       'a version 2 report does not name its processor generation, so its collateral cannot be fetched; supply the collateral as a bundle',
     )
-  return { product, signer, chipId: hex(product === 'Turin' ? chipId.subarray(0, 8) : chipId), tcb }
+  return { product, signer, chipId: (product === 'Turin' ? chipId.subarray(0, 8) : chipId).toHex(), tcb }
 }
 
 /**
@@ -69,7 +68,7 @@ export function collateralKey({ platform, report }: Evidence): string {
   if (platform === 'cca')
     return refuserOf('cca', 'CCA token')('unsupported', 'CCA tokens are verified without collateral, so there is none to fetch')
   const { product = 'unknown', signer, chipId, packedTcb } = readSnpReport(report)
-  return `snp ${product} ${signer} ${hex(chipId)} ${hex(packedTcb)}`
+  return `snp ${product} ${signer} ${chipId.toHex()} ${packedTcb.toHex()}`
 }
 
 /** Returns the period in which the collateral is valid. Refuses collateral that cannot be parsed. */

@@ -1,5 +1,4 @@
 import type { SnpTcb } from '../types.ts'
-import { hex } from '../wire/hex.ts'
 import type { Certificate } from './certificate.ts'
 import { childrenOf, derContentOf, integerOf, oidOf, readDer } from './der.ts'
 import type { DerValue } from './der.ts'
@@ -61,7 +60,7 @@ function fieldsOf(node: DerValue | undefined): ReadonlyMap<string, DerValue> {
 function hexOf(node: DerValue | undefined, bytes: number): string {
   const content = derContentOf(node)
   if (content.length !== bytes) throw new Error(`a field of the certificate extension has ${content.length} bytes; expected ${bytes}`)
-  return hex(content)
+  return content.toHex()
 }
 
 /** The properties of a chip that AMD states in the chip's certificate. */

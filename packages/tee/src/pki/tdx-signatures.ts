@@ -1,6 +1,6 @@
 import { compareBytes } from '@mosaik/core/internal'
 import { refuseTdx } from '../logic/refusal.ts'
-import { hex, isZero } from '../wire/hex.ts'
+import { isZero } from '../wire/bytes.ts'
 import type { Dated, TcbInfo } from '../wire/signed-json.ts'
 import type { TdxQuote } from '../wire/tdx-quote.ts'
 import { readCertificates } from './certificate.ts'
@@ -79,7 +79,7 @@ export function checkEnclaveSignature(quote: TdxQuote, machine: Certificate): vo
   if (compareBytes(reportData.subarray(0, HASH_BYTES), expected) !== 0 || !isZero(reportData.subarray(HASH_BYTES))) {
     refuseTdx(
       'bad-signature',
-      `the quoting enclave attests a key other than the quote's signing key; its report data is ${hex(reportData)}`,
+      `the quoting enclave attests a key other than the quote's signing key; its report data is ${reportData.toHex()}`,
     )
   }
 }

@@ -3,7 +3,6 @@ import { refuseCca } from '../logic/refusal.ts'
 import type { CcaMeasurements } from '../types.ts'
 import { readCbor, readCoseSign1 } from './cose.ts'
 import type { CoseSign1 } from './cose.ts'
-import { hex } from './hex.ts'
 
 /**
  * An Arm CCA token (draft-ffm-rats-cca-token): the platform's claims and the realm's claims, each signed with its own
@@ -75,10 +74,10 @@ function platformOf(sign: CoseSign1): CcaPlatform {
   return {
     sign,
     challenge: claims.bytes(10),
-    instanceId: hex(claims.bytes(256)),
-    implementationId: hex(claims.bytes(2396)),
+    instanceId: claims.bytes(256).toHex(),
+    implementationId: claims.bytes(2396).toHex(),
     lifecycle: claims.number(2395),
-    software: claims.list(2399).map((component) => hex(new Claims(component).bytes(2))),
+    software: claims.list(2399).map((component) => new Claims(component).bytes(2).toHex()),
   }
 }
 
@@ -87,13 +86,13 @@ function realmOf(sign: CoseSign1): CcaRealm {
   const challenge = claims.bytes(10)
   if (challenge.length !== REPORT_DATA_BYTES)
     throw new Error(`the realm's challenge has ${challenge.length} bytes, not ${REPORT_DATA_BYTES}`)
-  const rems = claims.list(44239).map((register) => hex(bytesOf(register)))
+  const rems = claims.list(44239).map((register) => bytesOf(register).toHex())
   const [rem0 = '', rem1 = '', rem2 = '', rem3 = ''] = rems
   const algorithm = claims.get(44240) as keyof typeof HASHES
   return {
     sign,
     challenge,
-    measurements: { rim: hex(claims.bytes(44238)), rem0, rem1, rem2, rem3, personalization: hex(claims.bytes(44235)) },
+    measurements: { rim: claims.bytes(44238).toHex(), rem0, rem1, rem2, rem3, personalization: claims.bytes(44235).toHex() },
     key: claims.bytes(44237),
     keyHash: Object.hasOwn(HASHES, algorithm)
       ? HASHES[algorithm]

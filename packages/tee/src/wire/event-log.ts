@@ -1,5 +1,4 @@
 import { refuserOf } from '../logic/refusal.ts'
-import { hex } from './hex.ts'
 import { Reader } from './reader.ts'
 
 /** An event of a TCG log (PC Client Platform Firmware Profile, section 10). Only its SHA-384 digest is kept. */
@@ -60,7 +59,7 @@ function readDigests(reader: Reader, sizes: ReadonlyMap<number, number>): string
   for (let i = 0; i < count; i++) {
     const algorithm = reader.uint(2, "a hash algorithm's id")
     const bytes = reader.bytes(sizes.get(algorithm) ?? refuse('malformed', `a digest uses the unknown algorithm ${algorithm}`), 'a digest')
-    if (algorithm === SHA384) digest = hex(bytes)
+    if (algorithm === SHA384) digest = bytes.toHex()
   }
   return digest ?? refuse('malformed', 'an event has no SHA-384 digest')
 }

@@ -1,7 +1,7 @@
 import { refuseSnp } from '../logic/refusal.ts'
 import { productOf, type SnpProduct, tcbOf } from '../logic/snp-product.ts'
 import type { SnpMeasurements, SnpTcb } from '../types.ts'
-import { hex, isZero } from './hex.ts'
+import { isZero } from './bytes.ts'
 
 /** An attestation report of SEV-SNP, versions 2 to 5. */
 export interface SnpReport {
@@ -57,12 +57,12 @@ export function readSnpReport(bytes: Uint8Array): SnpReport {
   return {
     version,
     measurements: {
-      measurement: hex(at(0x90, 48)),
-      hostData: hex(at(0xc0, 32)),
-      familyId: hex(at(0x10, 16)),
-      imageId: hex(at(0x20, 16)),
-      idKeyDigest: hex(at(0xe0, 48)),
-      authorKeyDigest: hex(at(0x110, 48)),
+      measurement: at(0x90, 48).toHex(),
+      hostData: at(0xc0, 32).toHex(),
+      familyId: at(0x10, 16).toHex(),
+      imageId: at(0x20, 16).toHex(),
+      idKeyDigest: at(0xe0, 48).toHex(),
+      authorKeyDigest: at(0x110, 48).toHex(),
     },
     reportData: at(0x50, 64),
     policy: view.getBigUint64(8, true),

@@ -1,6 +1,6 @@
 import { refuseTdx } from '../logic/refusal.ts'
 import type { TdxMeasurements } from '../types.ts'
-import { hex, isZero } from './hex.ts'
+import { isZero } from './bytes.ts'
 import { Reader } from './reader.ts'
 
 /** A parsed quote from Intel's quoting enclave, version 4 or 5. All byte fields are views of the input. */
@@ -174,9 +174,9 @@ function readEnclave(bytes: Uint8Array): EnclaveReport {
   const uint16 = (offset: number): number => new Reader(at(offset, 2), refuseTdx).uint(2, 'a version')
   return {
     bytes,
-    miscSelect: hex(at(16, 4)),
-    attributes: hex(at(48, 16)),
-    signer: hex(at(128, 32)),
+    miscSelect: at(16, 4).toHex(),
+    attributes: at(48, 16).toHex(),
+    signer: at(128, 32).toHex(),
     product: uint16(256),
     svn: uint16(258),
     reportData: at(320, 64),

@@ -45,10 +45,7 @@ function cellJson(cell: ResultCell): string {
   if (cell === null) return '{"type":"null"}'
   if (typeof cell === 'string') return `{"type":"text","value":${JSON.stringify(cell)}}`
   if (typeof cell === 'bigint' || Number.isInteger(cell)) return `{"type":"integer","value":"${cell as number}"}`
-  if (cell instanceof Uint8Array)
-    return `{"type":"blob","base64":"${Buffer.from(cell)
-      .toString('base64')
-      .replace(/={1,2}$/, '')}"}`
+  if (cell instanceof Uint8Array) return `{"type":"blob","base64":"${cell.toBase64({ omitPadding: true })}"}`
   return `{"type":"float","value":${JSON.stringify(typeof cell === 'number' ? cell : realOf(cell))}}`
 }
 

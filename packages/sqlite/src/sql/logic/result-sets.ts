@@ -73,6 +73,6 @@ function valueOfCell(cell: ResultCell, intMode: IntMode): SqlValue {
 }
 
 function jsonOf(value: SqlValue): unknown {
-  if (value instanceof ArrayBuffer) return Buffer.from(value).toString('base64')
+  if (value instanceof ArrayBuffer) return new Uint8Array(value).toBase64()
   return typeof value === 'bigint' ? String(value) : value
 }
