@@ -3,7 +3,7 @@ import { memoryOf } from '../src/system/memory.ts'
 
 const MIB = 2 ** 20
 const NONE = '9223372036854771712'
-const FACTS = { read: () => undefined, machine: 16_384 * MIB, constrained: Infinity, heapLimit: 4_192 * MIB, v8Major: 14, flags: '' }
+const FACTS = { read: () => undefined, machine: 16_384 * MIB, constrained: Infinity, heapLimit: 4_192 * MIB, flags: '' }
 
 test.for([
   ['no limit', '0::/', { 'memory.max': 'max', 'memory.high': 'max' }, 16_384, 'the machine'],
@@ -40,7 +40,6 @@ test('a process that may not read the cgroups relies on its runtime', () => {
 test.for([
   ['the defaults', { heapLimit: 4_192 }, 4_096],
   ['the defaults in a container', { heapLimit: 268, constrained: 512 * MIB }, 256],
-  ['the defaults of Node 24', { heapLimit: 4_288, v8Major: 13 }, 4_096],
   ['the last of two flags', { heapLimit: 144, flags: '--max-old-space-size=900 --max_old_space_size=48' }, 48],
   ['a larger semi-space', { heapLimit: 4_480, flags: '--max-semi-space-size=100' }, 4_096],
   ['a flag that the process cannot see', { heapLimit: 196 }, 100],

@@ -8,14 +8,8 @@ function importOn(versions) {
   return import('../src/driver/runtime.ts')
 }
 
-it.each(['24.9.0', '24.12.0', '24.15.1', '25.9.0', '26.0.0'])('the import refuses Node %s, which cuts texts', (node) =>
-  expect(importOn({ node })).rejects.toMatchObject({ code: 'ERR_UNSUPPORTED', message: expect.stringMatching(`${node}.*Node 26.1`) }),
-)
+it('the import refuses Node 26.0, which cuts texts', () =>
+  expect(importOn({ node: '26.0.0' })).rejects.toMatchObject({ code: 'ERR_UNSUPPORTED', message: expect.stringMatching('26.0.0.*Node 26.1') }))
 
-it.each([
-  { node: '24.16.0' },
-  { node: '24.100.0' },
-  { node: '26.1.0' },
-  { node: '24.3.0', bun: '1.5.0' },
-  { node: '24.2.0', deno: '2.9.6' },
-])('the import accepts %o', (versions) => expect(importOn(versions)).resolves.toHaveProperty('sqlite'))
+it.each([{ node: '26.1.0' }, { node: '26.0.0', bun: '1.5.0' }, { node: '26.0.0', deno: '2.9.6' }])('the import accepts %o', (versions) =>
+  expect(importOn(versions)).resolves.toHaveProperty('sqlite'))

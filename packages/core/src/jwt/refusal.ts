@@ -12,7 +12,7 @@ export function quoteForLog(value: unknown): string {
   try {
     text = JSON.stringify(value) ?? 'nothing'
   } catch {
-    return 'a deeply nested value' // on Node 24, it overflows the stack
+    return 'a deeply nested value' // it has overflowed the stack
   }
   return text.length > 80 ? `${text.slice(0, 80)}…` : text
 }
