@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { declarationFaults } from './test/declarations.ts'
 import { deadLinks } from './test/links.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-pack-'))
@@ -23,6 +24,10 @@ try {
     run('tar', '-xzf', tarball, '-C', directory)
     const dead = deadLinks(join(directory, 'package'))
     if (dead.length > 0) throw new Error(`these links of the manual are dead in the tarball:\n${dead.join('\n')}`)
+  }
+  if (files.some((file) => file.endsWith('.d.ts'))) {
+    const faults = declarationFaults('.')
+    if (faults.length > 0) throw new Error(`the declarations have these faults:\n${faults.join('\n')}`)
   }
   run('publint', '--strict', tarball) // it also finds an entry point whose files are missing
   run('attw', tarball, '--profile', 'esm-only', '--no-emoji', '--no-color')

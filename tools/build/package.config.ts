@@ -29,5 +29,5 @@ const output = { dir: 'dist', chunkFileNames: 'chunks/[name]-[hash].js' }
  */
 export default defineConfig([
   { ...portable, input, external, plugins, resolve: { alias }, output: { ...output, ...lean, cleanDir: true } },
-  { input, external, output, plugins: [dts({ generator: 'oxc', dtsOnly: true })] },
+  { input, external, output, plugins: [dts({ generator: 'oxc', dtsOnly: true, oxc: { stripInternal: true } })] },
 ])

@@ -18,6 +18,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { sized, TIME_FACTOR } from './time.ts'
 import { createProjects } from '../projects.ts'
 import type { Project } from '../projects.ts'
+import { declarationFaults } from './declarations.ts'
 import { deadLinks } from './links.ts'
 import { blocks } from './markdown.ts'
 import { startRegistry } from './registry.ts'
@@ -83,6 +84,10 @@ describe('one layer alone', () => {
     await expectStreams(project)
     const kibOf = async (each) => parseInt(await each.run('du', '-sk', 'node_modules'))
     expect(await kibOf(project)).toBeLessThan(await kibOf(fromArchive))
+  })
+
+  it('the declarations of the layers compile together, and have no internal member', () => {
+    expect(declarationFaults(join(project.path, 'node_modules/@mosaik/*'))).toEqual([])
   })
 
   it('the steps of release 0.10.0 work, a later run adds and updates layers, and npm ci needs no clone', async () => {
@@ -221,6 +226,10 @@ it.each(['functions', 'coordination'])('a program that uses every declaration of
   const compilerOptions = { ...types, module: 'nodenext', target: 'esnext', strict: true, noEmit: true, skipLibCheck: false }
   writeFileSync(join(fromArchive.path, `${name}.json`), JSON.stringify({ compilerOptions, files: [`${name}.ts`] }))
   expect(await fromArchive.run(join(root, 'node_modules/.bin/tsc'), '--project', `${name}.json`)).toBe('')
+})
+
+it('the declarations of the packed package compile, and have no internal member', () => {
+  expect(declarationFaults(join(fromArchive.path, 'node_modules/mosaik'))).toEqual([])
 })
 
 describeToolchains(projects, fromArchive, sized('documented', 'all'))
