@@ -36,7 +36,10 @@ it('no function offers an internal option', { tags: ['slow'] }, async () => {
   const logger = { warn: (_format, text) => warnings.push(text) }
   for (const name of internal) warnUnknownOptions(logger, waitNames, { [name]: true })
   expect(warnings).toHaveLength(internal.length)
-  expect(warnings.filter((text) => text.includes('is an option of')), "declare it as 'hidden' in optionNames").toEqual([])
+  expect(
+    warnings.filter((text) => text.includes('is an option of')),
+    "declare it as 'hidden' in optionNames",
+  ).toEqual([])
 })
 
 it('nothing is deprecated', () => {

@@ -9,7 +9,11 @@ function importOn(versions) {
 }
 
 it('the import refuses Node 26.0, which cuts texts', () =>
-  expect(importOn({ node: '26.0.0' })).rejects.toMatchObject({ code: 'ERR_UNSUPPORTED', message: expect.stringMatching('26.0.0.*Node 26.1') }))
+  expect(importOn({ node: '26.0.0' })).rejects.toMatchObject({
+    code: 'ERR_UNSUPPORTED',
+    message: expect.stringMatching('26.0.0.*Node 26.1'),
+  }))
 
 it.each([{ node: '26.1.0' }, { node: '26.0.0', bun: '1.5.0' }, { node: '26.0.0', deno: '2.9.6' }])('the import accepts %o', (versions) =>
-  expect(importOn(versions)).resolves.toHaveProperty('sqlite'))
+  expect(importOn(versions)).resolves.toHaveProperty('sqlite'),
+)

@@ -27,5 +27,5 @@ export const issueCommand: ProgramCommand<{ readonly key: string; readonly peer?
 }
 
 function lineOf({ alg, key }: JwtKey): string {
-  return `${alg} ${key.toHex()}`
+  return `${alg} ${Buffer.from(key).toString('hex')}`
 }

@@ -93,7 +93,9 @@ export class StreamLimits {
 
   #countsOf(connection: object, direction: Direction): StreamCounts[] {
     const counts = this.#connections.getOrInsertComputed(connection, () => ({
-inbound: new StreamCounts(PER_CONNECTION), outbound: new StreamCounts(PER_CONNECTION) }))
+      inbound: new StreamCounts(PER_CONNECTION),
+      outbound: new StreamCounts(PER_CONNECTION),
+    }))
     return direction === 'inbound' ? [counts.inbound, this.#inbound] : [counts.outbound]
   }
 }

@@ -236,5 +236,7 @@ const definitions = new WeakMap<FunctionPlan, Plain | Streaming>()
 
 function definitionOf(plan: FunctionPlan): Plain | Streaming {
   const define = plan.isStreaming ? defineStreamingFunction : defineFunction
-  return definitions.getOrInsertComputed(plan, () => define<CallScript, CallAnswer, CallAnswer>(plan.name, {}, { idempotent: plan.isIdempotent }))
+  return definitions.getOrInsertComputed(plan, () =>
+    define<CallScript, CallAnswer, CallAnswer>(plan.name, {}, { idempotent: plan.isIdempotent }),
+  )
 }

@@ -212,7 +212,9 @@ class Store implements CollateralStore {
 
   /** Fetches the collateral for this cache key. Concurrent callers share one request. */
   #fetch(key: string, evidence: Evidence): Promise<Entry> {
-    return this.#fetching.getOrInsertComputed(key, () => this.#fetchFromSources(key, copyOfEvidence(evidence)).finally(() => this.#fetching.delete(key)))
+    return this.#fetching.getOrInsertComputed(key, () =>
+      this.#fetchFromSources(key, copyOfEvidence(evidence)).finally(() => this.#fetching.delete(key)),
+    )
   }
 
   /**

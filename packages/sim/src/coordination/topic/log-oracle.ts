@@ -86,7 +86,7 @@ export class LogOracle {
       if (start !== Math.max(0, end - entries)) run.violate('retention-holds', `${name} keeps the positions from ${start} to ${end}`)
       return
     }
-    const [oldest, dropped] = [start < end ? log.get(start) : undefined, log.get(start - 1)]
+    const [oldest, dropped] = [start < end ? log?.get(start) : undefined, log?.get(start - 1)]
     if (oldest !== undefined && run.interruptions.isOverdue(oldest.seenAt, age))
       run.violate('retention-holds', `${name} keeps position ${start} after ${Math.round(run.now - oldest.seenAt)} ms`)
     if (dropped !== undefined && run.interruptions.isEarly((this.#values[dropped.value] as AppendedValue).calledAt, age))

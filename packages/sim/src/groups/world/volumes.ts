@@ -92,7 +92,13 @@ export class Volumes {
   }
 
   #volumeOf(machine: MemberMachine): Volume {
-    return this.#byDisk.getOrInsertComputed(diskOf(machine, 0), () => ({ machine, changes: new Map(), due: new Set(), committed: START, start: 0 }))
+    return this.#byDisk.getOrInsertComputed(diskOf(machine, 0), () => ({
+      machine,
+      changes: new Map(),
+      due: new Set(),
+      committed: START,
+      start: 0,
+    }))
   }
 
   #onOpened(run: MemberRun): void {
@@ -163,6 +169,8 @@ export class Volumes {
 
   #idsIn(entry: SeenEntry): readonly number[] {
     const { data } = entry
-    return this.#ids.getOrInsertComputed(entry, () => (data.kind === 'commands' ? data.payloads.map((bytes) => COMMANDS.decode(bytes).id) : []))
+    return this.#ids.getOrInsertComputed(entry, () =>
+      data.kind === 'commands' ? data.payloads.map((bytes) => COMMANDS.decode(bytes).id) : [],
+    )
   }
 }
