@@ -42,7 +42,7 @@ it(
 
     others.forEach((node) => storesOf(node))
     await first.database('shop').ready()
-    expect(await Promise.all(reads())).toEqual(['new', 'new', true, ['price'], [['price', 'new']]])
+    expect(await Promise.all(reads().map((read) => Promise.resolve(read)))).toEqual(['new', 'new', true, ['price'], [['price', 'new']]])
   }),
 )
 
