@@ -1,6 +1,6 @@
 import { peerIdOf, secretKey, uniqueId } from '@mosaik/node'
 import type { PeerId } from '@mosaik/node'
-import type { CollectionReport, GroupReport, MemberReport, NodeReport, StreamReport, Traffic } from '@mosaik/inspect'
+import type { CollectionReport, GroupReport, ListedGroupReport, MemberReport, NodeReport, StreamReport, Traffic } from '@mosaik/inspect'
 import type { ObservedNode } from '../src/monitor/observed-node.ts'
 
 /** The time of all reports. */
@@ -14,7 +14,20 @@ export const peer = (name: string): PeerId => {
 }
 export const traffic = (items: number, dropped = 0): Traffic => ({ items, bytes: items * 10, dropped })
 
-/** Builds a node whose report is empty apart from the given parts. */
+/** Returns the list of groups that a node with these members and clients reports. */
+function listOf({ groups = [], clientOf = [] }: Partial<NodeReport>): ListedGroupReport[] {
+  const members = groups.map(({ id, name, kind, leader, missing }): ListedGroupReport => {
+    const state = leader === undefined || missing !== undefined ? 'waiting' : 'serving'
+    return { id, name, kind, role: 'member', state, reason: missing, machine: 'memory' }
+  })
+  const clients = clientOf.map(({ group: id, name, missing }): ListedGroupReport => {
+    const state = missing === undefined ? 'serving' : 'waiting'
+    return { id, name, kind: 'database', role: 'client', state, reason: missing, machine: 'memory' }
+  })
+  return [...members, ...clients]
+}
+
+/** Builds a node whose report is empty apart from the given parts, and the list of their groups. */
 export function observedNode(name: string, parts: Partial<NodeReport> = {}, facts: Partial<ObservedNode> = {}): ObservedNode {
   const peerId = peer(name)
   const node = { peerId, label: name, version: '1.0.0', mosaik: '0.5.1', startedAt: NOW - 60_000, platform: undefined, addresses: [] }
@@ -34,6 +47,7 @@ export function observedNode(name: string, parts: Partial<NodeReport> = {}, fact
       node: { ...node, isOnline: true },
       links: [],
       streams: [],
+      groupList: listOf(parts),
       groups: [],
       collections: [],
       warnings: [],

@@ -52,6 +52,7 @@ function report(parts: Partial<NodeReport> = {}): NodeReport {
     ],
     streams: [stream()],
     functions: [handler()],
+    groupList: [{ id: randomId(), name: 'prices', kind: 'map', role: 'member', state: 'waiting', reason: 'no leader', machine: 'memory' }],
     groups: [group()],
     collections: [
       {

@@ -1,5 +1,4 @@
 import { formatBytes, plural } from '../terminal/units.ts'
-import { groupListOf } from './holders.ts'
 import { byName, type NameOf, type ObservedNode, readable } from './observed-node.ts'
 import type { ClientState } from './types.ts'
 
@@ -29,7 +28,7 @@ export function clientStates(observed: readonly ObservedNode[], nameOf: NameOf):
   )
   const states = new Map(served.map((state) => [state.peerId + state.group, state]))
   for (const { peerId, report } of observed)
-    for (const { id: group, name: database, role, state, reason } of groupListOf(report)) {
+    for (const { id: group, name: database, role, state, reason } of report?.groupList ?? []) {
       if (role !== 'client' || group === undefined) continue
       const known = states.get(peerId + group)
       const missing = state === 'full' ? undefined : reason && readable(reason, nameOf)

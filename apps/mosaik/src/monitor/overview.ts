@@ -3,7 +3,6 @@ import { clientStates, exitedAmong } from './clients.ts'
 import { collectionStates, databaseStates } from './collections.ts'
 import { functionStates } from './functions.ts'
 import { groupStates } from './groups.ts'
-import { groupListOf } from './holders.ts'
 import { byName, type NameOf, namesOf, type ObservedNode, readable, stemOf } from './observed-node.ts'
 import { storeStates } from './stores.ts'
 import { streamStates } from './streams.ts'
@@ -19,7 +18,7 @@ function warningsOf(observed: readonly ObservedNode[], nameOf: NameOf): readonly
   const all = observed.flatMap(({ peerId, report }) => {
     if (report === undefined) return []
     const hasPeers = report.links.some((link) => members.has(link.peerId))
-    const hasLeaders = groupListOf(report).every(({ state }) => state !== 'waiting' && state !== 'loading')
+    const hasLeaders = report.groupList.every(({ state }) => state !== 'waiting' && state !== 'loading')
     return report.warnings
       .filter((warning) => !(hasPeers && hasReason(warning, 'finds-no-peer')) && !(hasLeaders && hasReason(warning, 'has-no-leader')))
       .map((warning) => ({ ...warning, text: readable(warning.text, nameOf), peerId, name: nameOf(peerId) }))

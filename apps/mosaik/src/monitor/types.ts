@@ -34,7 +34,7 @@ export interface Overview {
   readonly collections: readonly CollectionState[]
   /** The databases, with the `kind` `database` and their number of collections as `size`. `collections` has only their largest. */
   readonly databases: readonly CollectionState[]
-  /** The stores that their nodes have not opened. Nodes of release 0.13 have them only in their reports. */
+  /** The stores that their nodes have not opened. */
   readonly unopened: readonly StoreState[]
   /** One item for each client and group: those that wait or are slow first, then by name. */
   readonly clients: readonly ClientState[]
@@ -186,7 +186,7 @@ export interface GroupState {
   readonly members: readonly MemberState[]
   /** What each node that has the group open says of it, members first. */
   readonly holders: readonly HolderState[]
-  /** Where the group keeps its state. Missing unless a node of release 0.14 or later has listed the group. */
+  /** Where the group keeps its state. Missing unless a node has listed the group. */
   readonly machine?: NonNullable<ListedGroupReport['machine']>
   /** Set if the health is `unknown` because every member has failed to respond, or announces trouble without serving reports. */
   readonly isUnchecked?: true

@@ -50,7 +50,7 @@ export function withinLimits(report: NodeReport, share = 1): NodeReport {
     streams: cut('streams', report.streams).map((stream) => withFewerPeers(stream, peers)),
     ...(report.functions !== undefined && { functions: cut('functions', report.functions).map((each) => withFewerPeers(each, peers)) }),
     groups: cut('groups', report.groups).map((group) => withFewerClients(withFewerMembers(group, peers), share)),
-    ...(report.groupList !== undefined && { groupList: cut('groupList', report.groupList) }),
+    groupList: cut('groupList', report.groupList),
     collections: cut('collections', report.collections).map((each) => withFewerDetails(each, Math.floor(share * MAX_REPORT_DETAILS))),
     ...(report.databases !== undefined && {
       databases: cut('databases', report.databases).map(({ collections, ...database }) => ({
