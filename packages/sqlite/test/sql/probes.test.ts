@@ -136,7 +136,7 @@ describe('a write is stored although its probe', { tags: ['slow'] }, () => {
     }),
   )
 
-  it('is unknown to its replica, as to one of release 0.13', () =>
+  it('fails as a query at its replica', () =>
     onVolume(64 * MIB, async ({ x }) => {
       using _ = vi.spyOn(SqlMember.prototype, 'query').mockImplementationOnce(() => {
         throw new Error('the query is malformed')

@@ -66,7 +66,7 @@ export class CallLanes {
     else this.#ordinary.accepted(id, index)
   }
 
-  unsupported(level: number, older: PeerId | undefined): void {
+  unsupported(level: number, older: PeerId): void {
     this.#ordinary.unsupported(level, older)
   }
 
