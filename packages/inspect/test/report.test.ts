@@ -61,7 +61,7 @@ function report(parts: Partial<NodeReport> = {}): NodeReport {
         definition: { options: { version: 0, consensus: { preset: 'fast', maxVoters: 3 }, capacity: 5 }, hasSecret: false, validators: 0 },
       },
     ], // prettier-ignore
-    warnings: [{ level: 'error', component: 'mosaik:raft', text: 'it broke', count: 3, lastAt: 5 }],
+    warnings: [{ level: 'error', component: 'mosaik:raft', text: 'it broke', reason: 'no-leader', count: 3, lastAt: 5 }],
     disks: [{ path: '/data', groups: [randomId()], free: 10, size: 20 }],
     history: [
       { type: 'lost', age: 12.5, peerId: PEER, label: 'eve', startedAt: 1 },
@@ -92,6 +92,26 @@ describe('a report on the wire', () => {
     const odd = [{ type: 'eclipse' }, { age: -1 }, { age: 1e300 }].map((parts) => ({ ...history?.[0], ...parts }))
     expect(decodeReport(encodeReport({ ...earlier, history: odd as never })).history).toBeUndefined()
   })
+
+  const reasonOf = (warning) => {
+    const bytes = canonical({ ...decodeCanonical(encodeReport(report())), warnings: [warning] })
+    return decodeReport(bytes).warnings[0].reason
+  }
+
+  test.each([
+    ['no-peer', 'the bootstrap address shop:4001 cannot be reached; check the address, and that its node is running. It will be dialled again.'],
+    ['no-peer', 'no other node of this network has been found for 10 s; all nodes need the same network name'],
+    ['secret-mismatch', `no connection: ${PEER} has a different network secret; give both nodes the same secret`],
+    ['secret-mismatch', `no connection: ${PEER} requires a network secret, and this node has none; give this node the secret`],
+    ['no-leader', 'collection jobs waits: no leader for 10.0 s: 1 of 2 voters reachable'],
+    ['no-leader', 'group book (17c56f61e2) waits: no leader for 10.0 s: 1 of 2 voters reachable'],
+    ['no-leader', 'database shop: this client waits: no replica'],
+    ['restored-volumes', `group sql: this member and ${PEER} have committed different entries up to index 9, as after volumes have returned from older copies.`],
+    ['restored-volumes', 'group sql: the leader lacks entry 9. Some members have probably returned from older copies of their volumes'],
+    ['other', 'collection jobs: a worker waits'],
+  ])('of release 0.14 has the reason %s for "%s", which no later report gets from its text', (reason, text) => {
+    expect([{ text }, { text, reason: 'other' }, { text, reason: 'eclipse' }].map(reasonOf)).toEqual([reason, 'other', 'other'])
+  }) // prettier-ignore
 
   test('of a later version is read as far as it is known', () => {
     const later = decodeCanonical(encodeReport(report())) as Record<string, never>

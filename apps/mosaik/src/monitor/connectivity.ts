@@ -2,7 +2,6 @@ import { isSecretMismatch } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import type { Finding } from './types.ts'
-import { hasReason } from './warning-reasons.ts'
 
 const HELP: Readonly<Record<string, string>> = {
   ERR_DIFFERENT_NETWORK: 'compare --network-id with the name that the other program uses, letter by letter',
@@ -34,7 +33,7 @@ export async function checkAddress({ discovery }: Network, address: string, sign
  * because of the secret.
  */
 export function checkSecretMismatch({ discovery }: Network): Finding | undefined {
-  const warning = discovery.endpoint.warnings?.().find((each) => hasReason(each, 'other-secret'))
+  const warning = discovery.endpoint.warnings?.().find(({ reason }) => reason === 'secret-mismatch')
   return warning && { check: 'secret', verdict: 'problem', text: warning.text, help: SECRET_HELP }
 }
 

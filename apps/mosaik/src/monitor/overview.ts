@@ -7,7 +7,6 @@ import { byName, type NameOf, namesOf, type ObservedNode, readable, stemOf } fro
 import { storeStates } from './stores.ts'
 import { streamStates } from './streams.ts'
 import type { GroupState, NodeState, Overview, NodeWarning } from './types.ts'
-import { hasReason } from './warning-reasons.ts'
 
 /**
  * Returns the warnings of all nodes, the latest first. Warnings about waiting for peers or for a leader are left out
@@ -20,7 +19,7 @@ function warningsOf(observed: readonly ObservedNode[], nameOf: NameOf): readonly
     const hasPeers = report.links.some((link) => members.has(link.peerId))
     const hasLeaders = report.groupList.every(({ state }) => state !== 'waiting' && state !== 'loading')
     return report.warnings
-      .filter((warning) => !(hasPeers && hasReason(warning, 'finds-no-peer')) && !(hasLeaders && hasReason(warning, 'has-no-leader')))
+      .filter(({ reason }) => !(hasPeers && reason === 'no-peer') && !(hasLeaders && reason === 'no-leader'))
       .map((warning) => ({ ...warning, text: readable(warning.text, nameOf), peerId, name: nameOf(peerId) }))
   })
   return all.toSorted((a, b) => b.lastAt - a.lastAt)
