@@ -184,3 +184,7 @@ describe('contexts', () => {
     expect(contextsFile({ APPDATA: '/roaming' }, 'win32')).toBe(join('/roaming/mosaik/Config/contexts.json'))
   })
 })
+
+it.each(['+/8=', '+/8', '-_8'])('reads the bytes %s in either alphabet of base64', (text) => {
+  expect(parseJson(`{"$bytes":"${text}"}`)).toEqual(Uint8Array.of(0xfb, 0xff))
+})

@@ -81,7 +81,7 @@ function objectToJson(value: object): unknown {
   if (value instanceof Date) return { $date: Number.isNaN(value.getTime()) ? null : value.toISOString() }
   if (value instanceof Map) return { $map: Array.from(value, ([key, item]) => [toJson(key), toJson(item)]) }
   if (value instanceof Set) return { $set: Array.from(value, toJson) }
-  if (value instanceof Uint8Array) return { $bytes: Buffer.from(value).toString('base64') }
+  if (value instanceof Uint8Array) return { $bytes: value.toBase64() }
   if (ArrayBuffer.isView(value)) return { [`$${value.constructor.name}`]: Array.from(value as unknown as Iterable<unknown>, toJson) }
   const fields = Object.fromEntries(Object.entries(value).map(([name, item]) => [name, toJson(item)]))
   const [name = '', ...others] = Object.keys(value)
@@ -131,13 +131,13 @@ function numberFrom(text: string): number {
   throw new MosaikError('ERR_INVALID_DATUM', `$number is ${JSON.stringify(text)}; it must be a number, NaN, Infinity or -Infinity`)
 }
 
+/** Accepts both alphabets of base64, with or without padding. */
 function bytesFrom(text: string): Uint8Array {
-  const bytes = Buffer.from(text, 'base64')
-  const digits = text.replaceAll(/[\s=]/g, '').length
-  // Check the decoded length to detect invalid base64. Node.js does not report it: the decoder silently skips invalid
-  // characters and stops at the first padding.
-  if (!/[^\w\s+/=-]/.test(text) && digits === Math.ceil((bytes.length * 4) / 3)) return new Uint8Array(bytes)
-  throw new MosaikError('ERR_INVALID_DATUM', `$bytes is ${JSON.stringify(text.slice(0, 40))}; it must be base64, such as "aGk="`)
+  try {
+    return Uint8Array.fromBase64(text.replaceAll('-', '+').replaceAll('_', '/'))
+  } catch {
+    throw new MosaikError('ERR_INVALID_DATUM', `$bytes is ${JSON.stringify(text.slice(0, 40))}; it must be base64, such as "aGk="`)
+  }
 }
 
 function dateFrom(text: string | null): Date {

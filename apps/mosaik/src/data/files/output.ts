@@ -21,7 +21,7 @@ export async function writeOutput(
   if (old?.isFile() === false) return pipeline(chunks, createWriteStream(file), { signal })
   const target = old === undefined ? file : await realpath(file)
   await removeParts(target).catch(() => {}) // a directory may allow only new files
-  const part = `${target}.${randomBytes(4).toString('hex')}.part`
+  const part = `${target}.${randomBytes(4).toHex()}.part`
   const handle = await open(part, 'wx', mode ?? old?.mode ?? 0o666)
   try {
     await pipeline(chunks, handle.createWriteStream({ flush: true }), { signal })

@@ -46,7 +46,7 @@ export function tableRows({ columns, rows }: SqlResultSet, paint: Paint): readon
 
 function tableCell(value: SqlValue): Cell | string {
   if (value === null) return { text: 'NULL', colour: 'gray' }
-  if (value instanceof ArrayBuffer) return `x'${Buffer.from(value).toString('hex')}'`
+  if (value instanceof ArrayBuffer) return `x'${new Uint8Array(value).toHex()}'`
   return isNumeric(value) ? String(value) : shownText(value)
 }
 
