@@ -27,5 +27,14 @@ it.for([
   for (const name of ['a', 'b']) node.database(name).writer(defineMap('stock'))
   await world.run('11s')
   const warnings = node.discovery.endpoint.warnings().filter(({ text }) => text.startsWith('no other node'))
-  expect(warnings).toMatchObject([{ count: 1, text: expect.stringContaining(setting) }])
+  expect(warnings).toMatchObject([{ count: 1, reason: 'no-peer', text: expect.stringContaining(setting) }])
+})
+
+it('the warning of a client without a replica has the reason no-leader', async () => {
+  await using world = simWorld({ seed: 1 })
+  const client = await world.run(world.node('shop', { client: true, logger: { debug() {}, info() {}, warn() {}, error() {} } }))
+  client.database('shop')
+  await world.run('11s')
+  const warnings = client.discovery.endpoint.warnings().filter(({ text }) => text.includes('this client waits'))
+  expect(warnings).toMatchObject([{ reason: 'no-leader' }])
 })

@@ -6,6 +6,7 @@ import { simGroup } from '../../src/testing/index.ts'
 import { Journal, outcome } from '../group/world.ts'
 
 const isReady = ({ groups }) => groups.unready().length === 0
+const reasonsOf = ({ endpoint }, text) => endpoint.warnings().flatMap((warning) => (warning.text.includes(text) ? warning.reason : []))
 const wordsOf = ({ machine }) => [...new Set(machine.lines)]
 
 async function start(options = {}) {
@@ -370,12 +371,14 @@ describe('two volumes that return from older copies', () => {
     const [a, b, current] = await restoreTwo(rig, 40)
     await rig.restart([a, b])
     await rig.cluster.leader([a, b])
+    const reasons = []
     for (let starts = 0; starts < 2; starts++) {
       await rig.restart([current])
       await rig.expectWaiting([current])
       expect(wordsOf(current)).toEqual(['copied', 'later'])
+      reasons.push(...reasonsOf(current, 'returned from older copies'))
     }
-    expect(rig.warnings.join()).toContain('returned from older copies')
+    expect(reasons).toContain('restored-volumes')
 
     rig.crash([a, b])
     await rig.restart([a, b], { wiped: true, existing: true })
@@ -417,6 +420,7 @@ describe('two volumes that return from older copies', () => {
     const members = await restoreTwo(rig, 20, { before: (all) => restartAll(rig, all) })
     expect(await wordsInConflict(rig, members, 200)).toEqual(BOTH_SIDES)
     await rig.expectWaiting(members.slice(2))
+    expect(members.flatMap((member) => reasonsOf(member, 'have committed different entries'))).toContain('restored-volumes')
     expect(rig.warnings.join()).not.toMatch(/Other members .* older copies/)
   })
 
