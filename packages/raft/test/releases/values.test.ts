@@ -109,8 +109,9 @@ describe.each(ENCODERS)('%s has the bytes and refusals of the previous release',
 
   test('for headers that change at each place of a growing buffer', () => {
     const fields = Object.fromEntries(Array.from({ length: 24 }, (_, i) => [i, i === 0 ? undefined : i]))
+    const large = [1n, new Uint8Array(2 ** 20)]
     for (let length = 400; length < 1_100; length++) {
-      outcome(ours, [1n, new Uint8Array(2 ** 20)]) // after a large value, a writer starts small again
+      ours(large) // after a large value, a writer starts small again
       judge([new Uint8Array(length), length % 2 === 0 ? fields : new Bag(Object.keys(fields))])
     }
   })
