@@ -7,7 +7,7 @@ import * as node from '@mosaik/node'
 import * as sqlite from '@mosaik/sqlite'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { temporary } from '../../../packages/sqlite/test/support.ts'
-import { TIME_FACTOR } from '../time.ts'
+import { sized, TIME_FACTOR } from '../time.ts'
 import { LOOPBACK } from '../transports.ts'
 import { unpackPrevious } from './previous.ts'
 
@@ -17,10 +17,10 @@ const previous = createRequire(import.meta.url)(unpackPrevious(unpacked.path))
 const current = { ...node, ...sqlite }
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 
-it.each([
-  { compatibleWith: undefined, level: 5 },
-  { compatibleWith: '0.11', level: 4 },
-])(
+const AT_TOP = { compatibleWith: undefined, level: 6 }
+const HELD = { compatibleWith: '0.13', level: 5 }
+
+it.each(sized([AT_TOP], [AT_TOP, HELD, { compatibleWith: '0.11', level: 4 }]))(
   'members of both releases run one group of openSql, which is upgraded and rolled back, with compatibleWith $compatibleWith',
   async ({ compatibleWith, level }) => {
     let groups = { compatibleWith }

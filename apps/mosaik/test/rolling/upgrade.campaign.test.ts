@@ -12,7 +12,7 @@ import { ENTRIES_PER_ROUND, ledgerOptions } from './ledger.ts'
 import { PLACES, Shop } from './shop.ts'
 
 /** The commit of the previous release. */
-const PREVIOUS = '2fcb279f'
+const PREVIOUS = '9bb599c4'
 const CLIENT = 'upgraded-client.ts'
 const STEPS = ['order', 'job', 'delayed', 'child', 'parent']
 const SETUP = 'ledger-setup.ts'

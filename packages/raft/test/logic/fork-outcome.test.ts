@@ -66,7 +66,7 @@ function forAllForks(holds) {
   return fc.assert(property, { numRuns: 10_000 })
 }
 
-/** The verdict of release 0.13, which is computed from two shaped summaries. */
+/** The verdict of the previous release, which is computed from two shaped summaries. */
 function winsMerge({ holdings, options }, a, b) {
   const discards = !holdings.mergesStates && !holdings.resubmits
   const outweighs = (own, other) => {
@@ -89,7 +89,7 @@ function winsMerge({ holdings, options }, a, b) {
   return prevails(shaped(a, b), shaped(b, a))
 }
 
-it('decides as release 0.13 does, under every policy and for every reason', { tags: ['slow'] }, async () => {
+it('decides as the previous release does, under every policy and for every reason', { tags: ['slow'] }, async () => {
   const policies = new Set()
   const reasons = new Set()
   await forAllForks((a, b) => {

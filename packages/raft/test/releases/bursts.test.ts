@@ -24,8 +24,8 @@ async function burst(place: Place, round: string): Promise<number[]> {
 }
 
 describe.each([
-  ['0.13.0', previous, current],
-  ['this version, beside 0.13.0,', current, previous],
+  ['the previous release', previous, current],
+  ['this version, beside the previous release,', current, previous],
 ])('a member of %s leads members of both versions', (what, leading, other) => {
   it('each call of a burst has its own index and reply, also if the leader is killed', { tags: ['slow'] }, () =>
     play<Part>(what, 'disk', journal, async (group) => {
@@ -69,7 +69,7 @@ describe.each([
   )
 })
 
-it('members of 0.13.0 apply a trim like this version, and continue in the trimmed session', { tags: ['slow'] }, () =>
+it('members of the previous release apply a trim like this version, and continue in the trimmed session', { tags: ['slow'] }, () =>
   play<Part>('trim', 'disk', journal, async (group) => {
     const [leader, client] = [await group.add(current), await group.add(previous), await group.add(previous)]
     await (await group.settled()).group.transferLeadership(leader.endpoint.id)

@@ -4,7 +4,7 @@ import type { JoinOptions } from '../../src/index.ts'
 import { KINDS, type Lines } from './kinds.ts'
 import { startOn } from './early/stores.ts'
 import { levelOne } from './level-one.ts'
-import { current, heldBack, type Join, type Place } from './mixed.ts'
+import { current, type Join, type Place } from './mixed.ts'
 import { play, running, type Upgrade } from './upgrade.ts'
 import { withJoin } from './with-join.ts'
 
@@ -52,7 +52,7 @@ it('an older voter that is cut off delays new writes', () =>
   play('cut off', 'disk', join, async (group) => {
     const a = await group.add(current)
     await group.settled()
-    const [, old] = [await group.add(current), await group.add(heldBack)]
+    const [, old] = [await group.add(current), await group.add(levelOne)]
     await group.settled()
     group.cut([old])
     await group.until('cut off', () => running(a).group.bonds.value.length === 1)
@@ -107,7 +107,7 @@ describe('a fork with new writes on the side that ends', () => {
     play('merge voter', 'disk', join, async (group) => {
       const { side, rest, heal } = await fork(group)
       const old = rest[0] as Place<Lines>
-      await group.replace(old, heldBack, 'closed')
+      await group.replace(old, levelOne, 'closed')
       await group.settled(rest)
       heal()
       await group.until('warned', () => side.warnings.some((warning) => warning.includes('The writes are kept')))

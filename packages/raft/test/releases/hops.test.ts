@@ -38,11 +38,11 @@ async function costOf({ run }, world) {
 
 it.each([
   ['three voters', 2, [current, current, current]],
-  ['a follower of 0.13.0', 2, [current, previous, current]],
-  ['a leader of 0.13.0', 2, [previous, current, current]],
+  ['a follower of the previous release', 2, [current, previous, current]],
+  ['a leader of the previous release', 2, [previous, current, current]],
   ['compatibleWith 0.10', 2, [current, current, current].map(held)],
-  ['compatibleWith 0.10 and a follower of 0.13.0', 2, [current, previous, current].map(held)],
-  ['compatibleWith 0.10 and a leader of 0.13.0', 2, [previous, current, current].map(held)],
+  ['compatibleWith 0.10 and a follower of the previous release', 2, [current, previous, current].map(held)],
+  ['compatibleWith 0.10 and a leader of the previous release', 2, [previous, current, current].map(held)],
   ['five voters', 4, [current, current, current, current, current]],
 ])("with %s, a follower's write takes one sync and %d hops", { tags: ['slow'] }, (_, hops, programs) =>
   withVoters(programs, async ([, follower], world) => expect(await costOf(follower, world)).toEqual({ syncs: 1, hops })),

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { KINDS } from './kinds.ts'
-import { current, heldBack, journal, previous } from './mixed.ts'
+import { current, journal, previous } from './mixed.ts'
 import { diverge, play } from './upgrade.ts'
 import { Writers } from './writers.ts'
 
@@ -8,15 +8,15 @@ import { Writers } from './writers.ts'
 const LONGEST = { closed: 250, killed: 1_000 }
 
 it.each([
-  ['a raw group of 0.13.0 at level 1', 'memory', 'closed', journal, heldBack],
-  ['a Vec of 0.13.0', 'memory', 'killed', KINDS.Vec, previous],
-  ['a Map of 0.13.0 at level 1', 'disk', 'closed', KINDS.Map, heldBack],
-] as const)('%s is upgraded, rolled back and upgraded under writes: %s, %s', { tags: ['slow'] }, (what, storage, how, join, old) =>
+  ['a raw group of the previous release', 'memory', 'closed', journal],
+  ['a Vec of the previous release', 'memory', 'killed', KINDS.Vec],
+  ['a Map of the previous release', 'disk', 'closed', KINDS.Map],
+] as const)('%s is upgraded, rolled back and upgraded under writes: %s, %s', { tags: ['slow'] }, (what, storage, how, join) =>
   play(what, storage, join, async (group) => {
-    await group.begin(old)
-    await group.add(old, true)
+    await group.begin(previous)
+    await group.add(previous, true)
     const writers = new Writers(group)
-    for (const program of [current, old, current]) {
+    for (const program of [current, previous, current]) {
       await group.roll(group.places, program, how)
       await group.pastSnapshot((await group.settled()).group.position.value.index)
     }
@@ -27,7 +27,7 @@ it.each([
 )
 
 it.each([
-  ['the parent', current, heldBack],
+  ['the parent', current, previous],
   ['the child', previous, current],
 ])('the sides of a fork merge their states when only %s is upgraded', { tags: ['slow'] }, (what, parent, child) =>
   play(what, 'disk', KINDS.Vec, async (group) => {
