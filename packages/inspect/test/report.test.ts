@@ -94,7 +94,7 @@ describe('a report on the wire', () => {
   })
 
   const reasonOf = (warning) => {
-    const bytes = canonical({ ...decodeCanonical(encodeReport(report())), warnings: [warning] })
+    const bytes = canonical({ ...(decodeCanonical(encodeReport(report())) as object), warnings: [warning] })
     return decodeReport(bytes).warnings[0].reason
   }
 
