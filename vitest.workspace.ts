@@ -46,9 +46,11 @@ export default defineConfig({
   test: {
     globalSetup: ['tools/test/bundle.ts'],
     sequence: { sequencer: SlowestFirst },
+    teardownTimeout: 10_000 * TIME_FACTOR,
     ...(process.env['CI'] ? { reporters: ['default', slowestFiles, slowestUntagged] } : {}),
     projects: [
       simulated('deterministic', selected(PROJECTS.deterministic)),
+      simulated('long', PROJECTS.long),
       // These files need fresh modules. Only Vite's module runner can replace a module and load its importers again.
       {
         ssr: { resolve: { conditions: ['@mosaik/source'] } },

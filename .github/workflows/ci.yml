@@ -15,7 +15,7 @@ concurrency:
 jobs:
   # These jobs run the steps of .ci/run side by side.
   check:
-    name: ${{ matrix.scripts }}
+    name: ${{ matrix.scripts }} ${{ matrix.flags }}
     runs-on: ubuntu-latest
     timeout-minutes: 60
     strategy:
@@ -25,7 +25,11 @@ jobs:
           - scripts: format:check lint typecheck docs
           - scripts: test
           - scripts: test:slow
-          - scripts: test:system
+          - scripts: test:long
+          - { scripts: 'test:system', flags: --shard=1/4 }
+          - { scripts: 'test:system', flags: --shard=2/4 }
+          - { scripts: 'test:system', flags: --shard=3/4 }
+          - { scripts: 'test:system', flags: --shard=4/4 }
     # The system tests install Debian's packages, and need root for network namespaces and mounts.
     container:
       image: buildpack-deps:bookworm
@@ -42,7 +46,7 @@ jobs:
       - run: npx -y pnpm@12 install --frozen-lockfile
       - if: matrix.scripts == 'test:system'
         run: tools/system-packages.sh
-      - run: for script in ${{ matrix.scripts }}; do npx -y pnpm@12 run "$script" || exit; done
+      - run: for script in ${{ matrix.scripts }}; do npx -y pnpm@12 run "$script" ${{ matrix.flags }} || exit; done
 
   oldest-node:
     runs-on: ubuntu-latest

@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process'
+import { statSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build, type Plugin } from 'rolldown'
@@ -8,6 +9,9 @@ import { files, root } from './workspace.ts'
 const DIRECTORY = join(root, 'tools/dist')
 /** The bundled files. libp2p has a bundle of its own. */
 const SOURCE = /^(?:packages|apps)\/(?!libp2p\/)[^/]+\/src\/.*(?<!\.d)\.ts$/
+
+/** All that the bundle of libp2p is made from. The first pattern includes directories, which change when a file is deleted. */
+const LIBP2P_INPUTS = ['packages/libp2p/src/**', 'packages/libp2p/*.{ts,json}', 'tools/build/*', 'package.json', 'pnpm-lock.yaml']
 
 /** A module for `--import`, with which a process loads each source file from the bundle. */
 const HOOK = `import module from 'node:module'
@@ -51,9 +55,13 @@ const inPlace: Plugin = {
 
 /**
  * Builds `@mosaik/libp2p` before the tests. Tests and their child processes load the bundle, as
- * users do, which is quicker than loading its thousand modules.
+ * users do, which is quicker than loading its thousand modules. A bundle that is newer than all its inputs is kept, so
+ * several runs of Vitest can use it at the same time.
  */
 export function bundleLibp2p(): void {
+  const changedAt = (path: string): number => statSync(join(root, path), { throwIfNoEntry: false })?.ctimeMs ?? 0
+  const builtAt = changedAt('packages/libp2p/dist/index.js')
+  if (files(...LIBP2P_INPUTS).every((path) => changedAt(path) < builtAt)) return
   const cwd = join(root, 'packages/libp2p')
   execFileSync(process.execPath, ['node_modules/rolldown/bin/cli.mjs', '--config', 'rolldown.config.ts'], { cwd, stdio: 'pipe' })
 }

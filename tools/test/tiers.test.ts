@@ -1,5 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { parse } from 'yaml'
 import config from '../../vitest.workspace.ts'
 import { PARTS, textOf } from '../campaign/parts.ts'
 import { withSlowTests } from './tiers.ts'
@@ -19,15 +20,19 @@ const others = (paths: readonly string[]) => paths.filter((path) => path !== 'to
 
 describe('the tiers', () => {
   const tests = files('**/*.{test,spec}.{ts,tsx,mts,js,mjs}')
+  const lines = read('.ci/run').matchAll(/^ *step .* pnpm@12 (?:run )?(?!install)(?<script>\S+)(?<flags>.*)$/gm)
+  const steps = Array.from(lines, ({ groups }) => groups)
+  const jobs = parse(read('.github/workflows/ci.yml')).jobs.check.strategy.matrix.include
 
   it('run every test file exactly once', () => {
     const suites = textOf(PARTS.find(({ name }) => name === 'suites')!.command(0, 0))
-    expect([scripts['test:slow'], scripts['test:system'], suites].flatMap(filesOf).toSorted()).toEqual(tests)
+    expect([scripts['test:slow'], scripts['test:long'], scripts['test:system'], suites].flatMap(filesOf).toSorted()).toEqual(tests)
   })
 
   it('run every test of the first files either in `pnpm test` or in `pnpm test:slow`', () => {
     const filterOf = (command) => /--tags-filter=(\S+)/.exec(command)?.[1]
-    expect(['test', 'test:slow', 'test:system'].map((name) => filterOf(scripts[name]))).toEqual(['!slow', 'slow', undefined])
+    const filters = ['test', 'test:slow', 'test:long', 'test:system'].map((name) => filterOf(scripts[name]))
+    expect(filters).toEqual(['!slow', 'slow', undefined, undefined])
     const [quick, slow] = [filesOf(scripts['test']), filesOf(scripts['test:slow'])]
     expect(slow.filter((path) => !quick.includes(path) && !read(path).includes('@module-tag slow'))).toEqual([])
     // `pnpm test:slow` finds its files by their text, so a tag in another form would run nowhere.
@@ -36,7 +41,9 @@ describe('the tiers', () => {
   })
 
   it('keep sockets and processes out of the deterministic tests', () => {
-    const deterministic = others(filesOf(scripts['test:slow']).filter((path) => !path.endsWith('.smoke.test.ts')))
+    const deterministic = others(
+      [scripts['test:slow'], scripts['test:long']].flatMap(filesOf).filter((path) => !path.endsWith('.smoke.test.ts')),
+    )
     const sockets = /^import (?!type).* from 'node:(?:child_process|dgram|https?|net|worker_threads)'|test\/terminal\.ts'/m
     expect(matching(deterministic, sockets), 'name these files *.net.test.ts or *.process.test.ts').toEqual([])
   })
@@ -61,10 +68,19 @@ describe('the tiers', () => {
   })
 
   it('are run by CI with the static checks, except the campaign', () => {
-    const steps = Array.from(read('.ci/run').matchAll(/^ *step .* pnpm@12 (?:run )?(\S+)(?:$| &)/gm), ([, script]) => script)
-    expect(steps).toEqual(['test', 'test:slow', 'format:check', 'lint', 'typecheck', 'docs', 'test:system'])
-    expect(Object.keys(scripts)).toEqual(expect.arrayContaining(steps))
-    const jobs = Array.from(read('.github/workflows/ci.yml').matchAll(/^ +- scripts: (.+)$/gm), ([, names]) => names.split(' '))
-    expect(new Set(jobs.flat())).toEqual(new Set(steps))
+    const names = new Set(steps.map(({ script }) => script))
+    expect(names).toEqual(new Set(['test', 'test:slow', 'test:long', 'test:system', 'format:check', 'lint', 'typecheck', 'docs']))
+    expect(Object.keys(scripts)).toEqual(expect.arrayContaining([...names]))
+    expect(new Set(jobs.flatMap((job) => job.scripts.split(' ')))).toEqual(names)
+  })
+
+  it.each(['test', 'test:slow', 'test:long', 'test:system'])('run each part of `pnpm %s` once, where CI splits it', (name) => {
+    const all = Array.from(scripts[name].matchAll(/--project (\S+)/g), ([, project]) => project)
+    const parts = steps.filter(({ script }) => script === name)
+    const run = parts.flatMap(({ flags }) => all.filter((project) => !flags.split(' ').includes(`--project=!${project}`)))
+    expect(run.toSorted()).toEqual(all.toSorted())
+
+    const shards = jobs.filter((job) => job.scripts === name).map(({ flags = '--shard=1/1' }) => flags)
+    expect(shards).toEqual(shards.map((_, i) => `--shard=${i + 1}/${shards.length}`))
   })
 })

@@ -4,12 +4,13 @@ const tests = files('{packages,apps}/*/test/**/*.test.ts', 'examples/*.test.ts',
 const named = (pattern: RegExp): string[] => tests.filter((path) => pattern.test(path))
 
 /** Test files by Vitest project. The suffix of a file decides; CONTRIBUTING.md describes the tiers. */
-export const PROJECTS: Readonly<Record<'deterministic' | 'isolated' | 'smoke' | 'demo' | 'system' | 'campaign', string[]>> = {
+export const PROJECTS: Readonly<Record<'deterministic' | 'isolated' | 'smoke' | 'demo' | 'long' | 'system' | 'campaign', string[]>> = {
   deterministic: named(/\/[^./]+\.test\.ts$/),
   isolated: named(/\.isolated\.test\.ts$/),
   smoke: named(/(?<!\/demo)\.smoke\.test\.ts$/),
   demo: named(/\/demo\.smoke\.test\.ts$/),
-  system: named(/\.(?:net|process|nat|long)\.test\.ts$/),
+  long: named(/\.long\.test\.ts$/),
+  system: named(/\.(?:net|process|nat)\.test\.ts$/),
   campaign: named(/\.campaign\.test\.ts$/),
 }
 
