@@ -3,6 +3,7 @@ import { createDiscovery } from 'mosaik/discovery'
 import { createFunctions } from 'mosaik/functions'
 import { simWorld } from 'mosaik/testing'
 import { describe, expect, it } from 'vitest'
+import { sized } from '../tools/test/time.ts'
 import * as asClient from './recipes/devices/client.ts'
 import { collect } from './recipes/devices/collector.ts'
 import { startDevice } from './recipes/devices/device.ts'
@@ -144,8 +145,9 @@ async function play(world, way, fault) {
   stop.abort()
 }
 
-describe.each(Object.keys(WAYS))('%s: every reading counts once', { tags: ['slow'] }, (way) => {
-  it.each(Object.keys(FAULTS))('if %s', async (fault) => {
+describe.each(Object.keys(WAYS).map((way, i) => [way, i]))('%s: every reading counts once', { tags: ['slow'] }, (way, turn) => {
+  // In CI, the two ways take turns with the faults. The campaign plays each fault with both.
+  it.each(Object.keys(FAULTS).filter((_, i) => sized(i % 2 !== turn, true)))('if %s', async (fault) => {
     await using world = simWorld({ seed: 1, latency: { min: 2, max: 20 }, traceLines: 0 })
     await world.run(() => play(world, WAYS[way], FAULTS[fault]), { within: '300m' })
   })

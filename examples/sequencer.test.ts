@@ -1,6 +1,7 @@
 import { defineStream, groupKey } from 'mosaik'
 import { simWorld } from 'mosaik/testing'
 import { expect, it, vi } from 'vitest'
+import { sized } from '../tools/test/time.ts'
 import { publish, sequencer } from './tutorials/groups/sequencer.ts'
 
 const Results = defineStream('results')
@@ -75,7 +76,7 @@ it(
   },
 )
 
-it.each([1, 2, 3])(
+it.each(sized([1], [1, 2, 3]))(
   "'examples/tutorials/groups/sequencer.ts' serves a healthy consumer while others and leaders fail, seed %i",
   { tags: ['slow'] },
   async (seed) => {

@@ -177,7 +177,7 @@ export const COMMANDS: readonly Command[] = [
     elsewhere: 'apps/tee/test/tee.process.test.ts',
   },
   { command: 'npx -y pnpm@12 sim --seeds 200', smaller: [['200', '2']], prints: /^2 seeds, 0 failed/m, ends: true },
-  { command: 'npx -y pnpm@12 sim --world network --seeds 200', smaller: [['200', '2']], prints: /^2 seeds, 0 failed/m, ends: true },
+  { command: 'npx -y pnpm@12 sim --world network --seeds 200', smaller: [['200', '1']], prints: /^1 seeds?, 0 failed/m, ends: true },
   { command: 'npx -y pnpm@12 sim --seed 41 --verbose', prints: /^seed 41: /m, ends: true },
   {
     command: 'npx -y pnpm@12 sim:mutations',

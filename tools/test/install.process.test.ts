@@ -57,12 +57,14 @@ it('the repository installs from git and from a packed archive, and runs example
   await Promise.all([fromGit.runFirst(), fromArchive.runFirst()])
 })
 
-it('an install from git without scripts fails as docs/installing.md quotes', { timeout: 300_000 * TIME_FACTOR }, async () => {
-  const project = projects.create('no-scripts')
-  await project.run('npm', 'install', '--allow-git=root', '--ignore-scripts', repository)
-  const { code } = blocks.find((block) => block.page === 'docs/installing.md' && block.code.includes('ERR_MODULE_NOT_FOUND'))
-  await expect(project.runFirst()).rejects.toThrow(code.trim().replaceAll('…', realpathSync(project.path)))
-})
+// This test and that of a registry install everything once more, so only the campaign runs them.
+if (sized(false, true))
+  it('an install from git without scripts fails as docs/installing.md quotes', { timeout: 300_000 * TIME_FACTOR }, async () => {
+    const project = projects.create('no-scripts')
+    await project.run('npm', 'install', '--allow-git=root', '--ignore-scripts', repository)
+    const { code } = blocks.find((block) => block.page === 'docs/installing.md' && block.code.includes('ERR_MODULE_NOT_FOUND'))
+    await expect(project.runFirst()).rejects.toThrow(code.trim().replaceAll('…', realpathSync(project.path)))
+  })
 
 describe('one layer alone', () => {
   const STREAMS = ['core', 'discovery', 'libp2p', 'streams']
@@ -90,12 +92,15 @@ describe('one layer alone', () => {
     expect(declarationFaults(join(project.path, 'node_modules/@mosaik/*'))).toEqual([])
   })
 
-  it('the steps of release 0.10.0 work, a later run adds and updates layers, and npm ci needs no clone', async () => {
+  it('a later run adds and updates layers, and npm ci needs no clone', async () => {
+    // Release 0.10.0 has described these steps instead of the installer.
     const steps = `npx -y pnpm@12 --dir ../mosaik install
       npx -y pnpm@12 --dir ../mosaik --filter=@mosaik/streams... build
       npx -y pnpm@12 --dir ../mosaik --filter=@mosaik/streams... pack --pack-destination="$PWD/vendor"
       npm install ./vendor/*.tgz`
-    await older.run('sh', '-ec', steps)
+    // Those steps build the layers once more, so CI starts from a copy of the project that the installer has made.
+    if (sized(false, true)) await older.run('sh', '-ec', steps)
+    else cpSync(project.path, older.path, { recursive: true, verbatimSymlinks: true })
     await expectStreams(older)
 
     appendFileSync(join(clone, 'packages/streams/src/index.ts'), 'export const isUpdated: boolean = true\n')
@@ -110,27 +115,28 @@ describe('one layer alone', () => {
     expect(await colleague.run('node', '--print', "require('@mosaik/streams').isUpdated + ''")).toBe('true\n')
   })
 
-  it('npm publishes an archive only to a registry that is named, from which the layers install', async () => {
-    await using registry = await startRegistry()
-    const publisher = projects.create('publisher')
-    cpSync(join(project.path, 'vendor'), join(publisher.path, 'release'), { recursive: true })
-    const archive = `mosaik-${manifest('.').version}.tgz`
-    cpSync(join(fromGit.path, archive), join(publisher.path, 'release', archive))
-    // The registry is also npm's default, so that a missing guard publishes nowhere else.
-    const shell = (line: string) => run('sh', ['-ec', line], { cwd: publisher.path, env: registry.environment(publisher.path) })
+  if (sized(false, true))
+    it('npm publishes an archive only to a registry that is named, from which the layers install', async () => {
+      await using registry = await startRegistry()
+      const publisher = projects.create('publisher')
+      cpSync(join(project.path, 'vendor'), join(publisher.path, 'release'), { recursive: true })
+      const archive = `mosaik-${manifest('.').version}.tgz`
+      cpSync(join(fromGit.path, archive), join(publisher.path, 'release', archive))
+      // The registry is also npm's default, so that a missing guard publishes nowhere else.
+      const shell = (line: string) => run('sh', ['-ec', line], { cwd: publisher.path, env: registry.environment(publisher.path) })
 
-    for (const name of [archive, 'mosaik-core-*.tgz'])
-      await expect(shell(`npm publish ./release/${name}`)).rejects.toThrow('none://name-your-registry-with--registry')
-    expect(registry.published()).toEqual([])
+      for (const name of [archive, 'mosaik-core-*.tgz'])
+        await expect(shell(`npm publish ./release/${name}`)).rejects.toThrow('none://name-your-registry-with--registry')
+      expect(registry.published()).toEqual([])
 
-    await shell(commandsWith('npm publish').split('\n')[1].replace('<URL of your registry>', registry.url))
-    expect(registry.published().toSorted()).toEqual([...STREAMS.map((name) => `@mosaik/${name}`), 'mosaik'])
+      await shell(commandsWith('npm publish').split('\n')[1].replace('<URL of your registry>', registry.url))
+      expect(registry.published().toSorted()).toEqual([...STREAMS.map((name) => `@mosaik/${name}`), 'mosaik'])
 
-    const user = projects.create('from-registry')
-    writeFileSync(join(user.path, '.npmrc'), `@mosaik:registry=${registry.url}`)
-    await user.run('sh', '-ec', commandsWith('npm install @mosaik/streams'))
-    await expectStreams(user)
-  })
+      const user = projects.create('from-registry')
+      writeFileSync(join(user.path, '.npmrc'), `@mosaik:registry=${registry.url}`)
+      await user.run('sh', '-ec', commandsWith('npm install @mosaik/streams'))
+      await expectStreams(user)
+    })
 
   it.each([
     ['a mistyped layer', ['stream'], {}, /^mosaik: "stream" is not a layer; choose from adapters, .* streams, /],

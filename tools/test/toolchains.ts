@@ -48,7 +48,9 @@ export function describeToolchains(projects: Projects, project: Project, which: 
     })
     itBundles(projects, project)
     itRunsOnDeno(project)
-    it('Bun passes the platform check', async () => void (await checkPlatform(BUN, project)))
+    // Only the campaign restarts whole groups on Bun, which takes most of the check's time.
+    const bun = which === 'all' ? BUN : { ...BUN, without: ['sqlite', 'restart'] }
+    it('Bun passes the platform check', async () => void (await checkPlatform(bun, project)))
     itRunsInJest(project)
     itRunsInJestWithSetup(projects, project, which === 'all' ? ['jest-29', 'jest'] : ['jest-29'])
     itReloads(project)

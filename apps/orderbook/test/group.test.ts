@@ -2,6 +2,7 @@ import { seededPrng } from '@mosaik/core'
 import { simGroup } from '@mosaik/raft/testing'
 import type { SimHandle } from '@mosaik/raft/testing'
 import { expect, it } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import { createOrderBook } from '../src/market/order-book.ts'
 import type { OrderBook } from '../src/market/order-book.ts'
 import type { TraderInstruction } from '../src/market/types.ts'
@@ -43,7 +44,7 @@ async function trade(group: SimHandle<OrderBook>, own: readonly TraderInstructio
   return unknown
 }
 
-it.each([1, 2, 3])('a new leader continues without an order lost or taken twice: seed %i', { tags: ['slow'] }, async (seed) => {
+it.each(sized([1], [1, 2, 3]))('a new leader continues without an order lost or taken twice: seed %i', { tags: ['slow'] }, async (seed) => {
   const flow = new RandomFlow(seededPrng(seed))
   const sent = flow.instructions(1_200)
   const history: TraderInstruction[] = []

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { request } from 'node:http'
 import { setTimeout as delay } from 'node:timers/promises'
+import { sized } from '../../../tools/test/time.ts'
 
 const CLIENTS = 4
-const PAUSE_MS = 20
+const PAUSE_MS = sized(60, 20)
 
 export type Orders = Record<string, { readonly item: string; readonly quantity: number; readonly priority?: number }>
 

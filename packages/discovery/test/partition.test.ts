@@ -2,6 +2,7 @@ import { sleep } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
 import type { SimWorld } from '@mosaik/core/testing'
 import { expect, test } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import { closeAll, converged, LONG, simNetwork, simNode } from './helpers.ts'
 import type { Node } from './helpers.ts'
 
@@ -31,7 +32,7 @@ test('two nodes cut off for longer than purgeAfter find each other again by them
   await closeAll(world, nodes)
 })
 
-test.each([1, 2, 3])(
+test.each(sized([1], [1, 2, 3]))(
   'halves of five nodes each, none of them lonely, merge after a long partition (seed %d)',
   { tags: ['slow'], timeout: LONG },
   async (seed) => {

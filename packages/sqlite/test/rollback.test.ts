@@ -54,17 +54,17 @@ describe.each(Array.from({ length: sized(1, 4) }, (_, i) => i + 1))('a release t
     await expectWhole()
   })
 
-  it.each([
-    [600, '102', 6_000],
-    [2_000, '120', 2_000],
-    [8_000, '210', 6_000],
-  ])('has replaced two members within %d ms each, and is rolled back in the order %s', { tags: ['slow'] }, async (ms, order, backMs) => {
-    const { replace, load, expectWhole } = await start(seed)
-    for (const i of [2, 1]) await replace(i, 'new', ms)
-    await load(backMs)
-    for (const i of order) await replace(i, 'old', backMs)
-    await expectWhole()
-  })
+  it.each([[600, '102', 6_000], [2_000, '120', 2_000], ...sized([], [[8_000, '210', 6_000]])])(
+    'has replaced two members within %d ms each, and is rolled back in the order %s',
+    { tags: ['slow'] },
+    async (ms, order, backMs) => {
+      const { replace, load, expectWhole } = await start(seed)
+      for (const i of [2, 1]) await replace(i, 'new', ms)
+      await load(backMs)
+      for (const i of order) await replace(i, 'old', backMs)
+      await expectWhole()
+    },
+  )
 })
 
 it('a third state, which both releases have written, does not end the group', { tags: ['slow'] }, async () => {

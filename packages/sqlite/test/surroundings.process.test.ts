@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { expect, it } from 'vitest'
 import { canRun } from '../../../tools/test/prerequisite.ts'
-import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { sized, TIME_FACTOR } from '../../../tools/test/time.ts'
 import { manyRows, temporary } from './support.ts'
 
 const IMPORTS = `import assert from 'node:assert/strict'; import { sqliteMachine } from '@mosaik/sqlite'`
@@ -71,7 +71,7 @@ it.runIf(canRun('a full disk', canMount ? undefined : 'unshare cannot mount a tm
   expect(run(program, { prefix: ON_VOLUME })).toBe('ok')
 })
 
-it.runIf(canRun('a full disk', canMount ? undefined : 'unshare cannot mount a tmpfs')).each(['new', 'restored'])(
+it.runIf(canRun('a full disk', canMount ? undefined : 'unshare cannot mount a tmpfs')).each(sized(['restored'], ['new', 'restored']))(
   'a %s database that fills its volume refuses growth, lets rows be deleted, and then grows again',
   (origin) => {
     const program = `

@@ -8,6 +8,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import type * as Mosaik from '../../../packages/node/src/index.ts'
 import type * as Sqlite from '../../../packages/sqlite/src/index.ts'
+import { sized } from '../time.ts'
 
 export interface MemberArguments {
   /** URL of the release's entry point. */
@@ -44,7 +45,7 @@ export type Report =
       readonly counter: number | undefined
     }
 
-const PACE_MS = 75
+const PACE_MS = sized(150, 75)
 const { library, sqlite, name, options, lockFile, onlyReads } = JSON.parse(process.argv[2] as string) as MemberArguments
 const mosaik = (await import(library)) as typeof Mosaik
 const { openSql } = (await import(sqlite)) as typeof Sqlite

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { expect, it, vi } from 'vitest'
 import { createNetwork, defineMap } from '../../../packages/node/src/index.ts'
-import { TIME_FACTOR } from '../time.ts'
+import { sized, TIME_FACTOR } from '../time.ts'
 import { LOOPBACK } from '../transports.ts'
 import { root } from '../workspace.ts'
 import type { Feature, MemberArguments, Report } from './member.ts'
@@ -132,7 +132,8 @@ it('a service with a database, standalone collections and SQLite is upgraded wit
   const copy = client.database('service').writer(defineMap<string, number>('map'))
   await client.ready()
   for (const [round, release] of (['current', 'previous', 'current'] as const).entries()) {
-    for (const place of PLACES) {
+    // After the upgrade, CI takes one member back and forward again. The campaign takes all three.
+    for (const place of round === 0 ? PLACES : sized([0], PLACES)) {
       const stopped = running.get(place) as Member
       await service.stop(place, 'SIGTERM')
       const last = ids([stopped], 'acknowledged', 'stream').at(-1) as string

@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { temporary } from '../../../../packages/sqlite/test/support.ts'
 import { exitCodeOf, GROUPS, inService } from './service.ts'
 import { TROUBLES } from './troubles.ts'
@@ -52,7 +53,8 @@ const TABLE = [
 ]
 
 describe.each(GROUPS)('%s', (group) => {
-  const rows = TABLE.filter(([, { only = GROUPS }]) => only.includes(group))
+  // CI plays each row with one of its groups, which take turns. The campaign plays it with all of them.
+  const rows = TABLE.filter(([, { only = GROUPS }], i) => sized([only[i % only.length]], only).includes(group))
   it.each(rows)('%s', { tags: ['slow'] }, (trouble, { only: _, says = '', guesses = false, ...expected }) => {
     const story = async (service) => {
       await TROUBLES[trouble](service)

@@ -1,7 +1,7 @@
-/** An operator edits on the page while the program writes. Each case has a collection and a window of its own. */
+/** An operator edits on the page while the program writes. Each case has a collection of its own, and loads the page again. */
 import assert from 'node:assert/strict'
 import { createNetwork, defineCell, defineMap, definePriorityQueue, defineVec, defineWorkQueue, randomId } from '@mosaik/node'
-import type { Browser, Page } from 'playwright-core'
+import type { Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canRun } from '../../../../tools/test/prerequisite.ts'
 import { browserPath, launch, NO_BROWSER, openPage } from './browser.ts'
@@ -14,7 +14,6 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
   const errors = []
   let db
   let url: string
-  let browser: Browser
   let page: Page
 
   beforeAll(async () => {
@@ -23,17 +22,21 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     db = program.database('shop')
     await db.writer(defineMap('first')).insert('a', 1)
     url = (await resources.use(processesOf(name, program.local.addresses)).startUi()).url
-    browser = resources.use(await launch())
+    const browser = resources.use(await launch())
+    page = await openPage(browser, url, (opened) => opened.on('pageerror', (error) => errors.push(error.message)))
   })
   afterEach(async () => {
-    await page?.close()
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
     assert.deepEqual(errors.splice(0), [])
   })
   afterAll(() => resources.disposeAsync())
 
   async function visit(hash = '', width = 1_280) {
-    page = await openPage(browser, url + hash, (opened) => opened.on('pageerror', (error) => errors.push(error.message)))
     await page.setViewportSize({ width, height: 720 })
+    // With only a new hash, the browser would not load the page again.
+    await page.evaluate((address) => history.replaceState(null, '', address), url + hash)
+    await page.reload()
+    await page.locator('.top').waitFor()
   }
   async function show(collection, width?) {
     await visit('', width)

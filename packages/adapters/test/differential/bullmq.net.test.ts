@@ -253,7 +253,7 @@ function callsOf({ below, pick }, hasSchedulers) {
 /** Redis visits the children of a job in the order of a hash table. */
 const UNORDERED = new Set(['remove', 'removeUnprocessedChildren'])
 
-differential('BullMQ', { seeds: sized(4, 200), calls: 250 }, async ({ seed, random, server: { path }, stack }) => {
+differential('BullMQ', { seeds: sized(2, 200), calls: 250 }, async ({ seed, random, server: { path }, stack }) => {
   const connection = stack.adopt(new Redis({ path, maxRetriesPerRequest: null }), (client) => client.disconnect())
   const options = { connection, prefix: `seed${seed}` }
   const shorten = (ms) => connection.eval(SHORTEN, 0, ms, `${options.prefix}:*`)

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { LOOPBACK } from '../../../../tools/test/transports.ts'
 import { playKills } from './kills.ts'
 
@@ -8,7 +8,7 @@ const SHORT = { seed: 'gate 3', period: 1_500, downtime: 500, timeoutMs: 30_000 
 // The long form is `pnpm campaign`.
 it.each([
   ['on disk, over TLS,', { listen: LOOPBACK.tls, inMemory: 0, seconds: 6 }],
-  ['in memory, over QUIC,', { listen: LOOPBACK.quic, inMemory: 5, seconds: 4 }],
+  ...sized([], [['in memory, over QUIC,', { listen: LOOPBACK.quic, inMemory: 5, seconds: 4 }]]),
 ] as const)(
   'members with logs %s are killed under load: each write to each collection is accounted for',
   async (_, options) => {

@@ -2,6 +2,7 @@ import { format } from 'node:util'
 import { silentLogger } from '@mosaik/core'
 import { defineFunction, defineStream } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { stage } from './support.ts'
 
 const Prices = defineStream('prices')
@@ -11,7 +12,7 @@ function listener() {
   return { warnings, logger: { ...silentLogger, warn: (...words) => void warnings.push(format(...words)), forComponent: undefined } }
 }
 
-describe.each([75, 150])('at %d ms each way, the first item', { tags: ['slow'] }, (latency) => {
+describe.each(sized([150], [75, 150]))('at %d ms each way, the first item', { tags: ['slow'] }, (latency) => {
   it.each(['at once', 'after ready()', 'a minute later'])('of a producer that opens %s reaches 60 sites', (when) =>
     stage(
       1,

@@ -1,5 +1,6 @@
 import { silentLogger } from '@mosaik/core'
 import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { StoreVolume } from '../../../raft/src/driver/node/volume.ts'
 import { DISK } from '../../../raft/src/logic/disk-use.ts'
 import { defineMap, defineWorkQueue, fileLog } from '../../src/index.ts'
@@ -38,19 +39,22 @@ async function play(story) {
   await world.run(run, { within: '1h' })
 }
 
-it.each([0.5, 20, 36])('freeing one volume after %d s refuses no write, and forgets no completed job', { tags: ['slow'] }, (seconds) =>
-  play(async ({ db, disks, writeFor, fill, free }) => {
-    const jobs = db.writer(defineWorkQueue('jobs'))
-    await using _worker = jobs.work(() => 'x'.repeat(2_000))
-    for (let n = 0; n < 100; n++) await jobs.add(n)
-    await writeFor(5)
-    expect(jobs.counts.completed).toBe(100)
-    fill(disks[2])
-    const failures = await writeFor(seconds)
-    free(disks[2])
-    failures.push(...(await writeFor(20)))
-    expect([failures, jobs.counts.completed]).toEqual([[], 100])
-  }),
+it.each(sized([0.5, 36], [0.5, 20, 36]))(
+  'freeing one volume after %d s refuses no write, and forgets no completed job',
+  { tags: ['slow'] },
+  (seconds) =>
+    play(async ({ db, disks, writeFor, fill, free }) => {
+      const jobs = db.writer(defineWorkQueue('jobs'))
+      await using _worker = jobs.work(() => 'x'.repeat(2_000))
+      for (let n = 0; n < 100; n++) await jobs.add(n)
+      await writeFor(5)
+      expect(jobs.counts.completed).toBe(100)
+      fill(disks[2])
+      const failures = await writeFor(seconds)
+      free(disks[2])
+      failures.push(...(await writeFor(20)))
+      expect([failures, jobs.counts.completed]).toEqual([[], 100])
+    }),
 )
 
 it('writes work again before the next attempt at a snapshot, when all volumes are freed', { tags: ['slow'] }, () =>

@@ -54,7 +54,7 @@ async function rest(cluster: Callers, ms: number): Promise<void> {
   }
 }
 
-test.each(Array.from({ length: sized(6, 24) }, (_, i) => i))(
+test.each(Array.from({ length: sized(3, 24) }, (_, i) => i))(
   'whatever is late, lost or sent twice, a command is applied as often as its caller is told: seed %i',
   { tags: ['slow'] },
   async (seed) => {

@@ -1,6 +1,7 @@
 /** A group with `replicas` on disks drops no command by itself. When two lineages each have their own, it keeps both. */
 import { format } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { groupKey } from '../../src/index.ts'
 import { simGroup } from '../../src/testing/index.ts'
 import { Journal, outcome } from '../group/world.ts'
@@ -302,12 +303,7 @@ describe('a smaller stray with more commands does not stop a service', () => {
     return { rig, service, startStray }
   }
 
-  const SIZES = [
-    [3, 2, {}],
-    [5, 4, { replicas: 3 }],
-    [3, 2, { replicas: undefined }],
-    [5, 4, { replicas: undefined }],
-  ]
+  const SIZES = [[3, 2, {}], [3, 2, { replicas: undefined }], [5, 4, { replicas: 3 }], ...sized([], [[5, 4, { replicas: undefined }]])]
 
   it.for(SIZES)('of %d beside %d while a replica is away for minutes (%o)', { tags: ['slow'] }, async ([size, straySize, own]) => {
     const { rig, service, startStray } = await meet(size, straySize, own)

@@ -123,19 +123,22 @@ it('with a latency of 2 s on all links, the group keeps its leader, serves stron
   expect(others[0]!.group.term).toBe(term + 1)
 })
 
-it.each([300, 450, 990, 1_900])('with a latency of %d ms on all links, a write after a pause costs no election', async (latency) => {
-  await using service = new Service(`pauses ${latency}`, { storage: 'memory' })
-  const members = await service.found()
-  for (const member of members) service.shapeLinks(member, { latency })
-  await service.pass(60_000)
-  const leader = await service.leader()
-  const { term } = leader.group
-  for (let i = 0; i < 20; i++) {
-    await service.run(leader.group.execute('after a pause'))
-    await service.pass(15_000 + 37 * i)
-  }
-  expect(leader.group.term).toBe(term)
-})
+it.each(sized([450, 1_900], [300, 450, 990, 1_900]))(
+  'with a latency of %d ms on all links, a write after a pause costs no election',
+  async (latency) => {
+    await using service = new Service(`pauses ${latency}`, { storage: 'memory' })
+    const members = await service.found()
+    for (const member of members) service.shapeLinks(member, { latency })
+    await service.pass(60_000)
+    const leader = await service.leader()
+    const { term } = leader.group
+    for (let i = 0; i < 20; i++) {
+      await service.run(leader.group.execute('after a pause'))
+      await service.pass(15_000 + 37 * i)
+    }
+    expect(leader.group.term).toBe(term)
+  },
+)
 
 it('a slow link to one follower does not delay the failover', async () => {
   await using service = new Service('far observer', { storage: 'memory' })

@@ -127,7 +127,7 @@ async function play(seed: number, world: World): Promise<void> {
   expect(rows.map(({ id }) => id)).toEqual(expect.arrayContaining(reported))
 }
 
-it.each(Array.from({ length: sized(4, 60) }, (_, i) => i + 1))(
+it.each(Array.from({ length: sized(2, 60) }, (_, i) => i + 1))(
   'transactions are stored whole or not at all, and commit within 15 s of the last fault (seed %d)',
   { tags: ['slow'] },
   (seed) => withPods((world) => play(seed, world), {}, seed),

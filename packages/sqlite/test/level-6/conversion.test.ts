@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { basename, dirname, join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { startCluster } from '../cluster.ts'
 import { contents, EVERYTHING, manyRows, sqlMachine, temporary } from '../support.ts'
 import { AT_ONCE, foreignFile, ON_THREAD, rowsOf, run, started } from './files.ts'
@@ -126,14 +127,14 @@ it('a power failure at any step leaves a whole file, with the commits in its wri
 })
 
 it.each([
-  ['a collation', MISSING_COLLATION, /table names .*LOCALIZED/],
-  ['a function', 'CREATE TABLE t (v); CREATE INDEX odd ON t (missing(v))', /index odd .*missing/],
-])('a group whose file needs %s stays at level 5, and names the object', { tags: ['slow'] }, async (_, schema, reason) => {
+  ['a collation', MISSING_COLLATION, /table names .*LOCALIZED/, '61m'],
+  ['a function', 'CREATE TABLE t (v); CREATE INDEX odd ON t (missing(v))', /index odd .*missing/, sized('2m', '61m')],
+])('a group whose file needs %s stays at level 5, and names the object', { tags: ['slow'] }, async (_, schema, reason, wait) => {
   const cluster = await startCluster(() => sqlMachine(''), { restore: { from: foreignFile(schema) } })
   const [member] = cluster.members
   await cluster.write(member, 'CREATE TABLE more (v)')
   for (const { group } of cluster.members) await cluster.run(group.upgrade())
-  await cluster.pass('61m')
+  await cluster.pass(wait)
   expect(cluster.members.map(({ group }) => group.level)).toEqual([5, 5, 5])
   expect(cluster.logged.filter((line) => line.includes('keeps the group at level 5') && reason.test(line))).toHaveLength(3)
   expect(cluster.logged.filter((line) => /stays compatible with Mosaik.*unconverted/.test(line))).toHaveLength(3)

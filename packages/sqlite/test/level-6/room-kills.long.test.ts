@@ -65,7 +65,7 @@ async function play({ add, world, wait, kill, restart }, draw) {
   }
 }
 
-it.each(Array.from({ length: sized(2, 20) }, (_, i) => i + 1))(
+it.each(Array.from({ length: sized(1, 20) }, (_, i) => i + 1))(
   'with seed %d, no acknowledged write is lost, no refused one is stored, and the group serves again',
   (seed) => withPods((pods) => play(pods, seeded(seed)), {}, seed),
 )

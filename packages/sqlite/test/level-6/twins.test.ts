@@ -144,7 +144,7 @@ async function playTwins(seed) {
 /** Other versions of SQLite must give these hashes too, since members may run any of them. */
 const PINNED = { 1: '0fcfaa80', 2: '076b05bd', 3: '7f962c08', 4: '56f0454e', 5: '0b89d63b' }
 
-it.each(seeds(sized(5, 20)))(
+it.each(seeds(sized(2, 20)))(
   'seed %d gives equal digests, running sums that equal whole ones, and checks that find each flip',
   async (seed) => {
     const hash = await playTwins(seed)

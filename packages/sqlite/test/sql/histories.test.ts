@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
 import { withPods } from './pods.ts'
 
-const SEEDS = Array.from({ length: sized(2, 200) }, (_, i) => i + 1)
+const SEEDS = Array.from({ length: sized(1, 200) }, (_, i) => i + 1)
 const STEPS = 40
 const WORDS = ['red', 'running', 'runs', 'hat', 'hats']
 const INDEXES = ['fts5 (body)', "fts5 (body, tokenize = 'porter')", 'fts4 (body)', 'fts4 (body, tokenize=porter)', 'fts3 (body)']

@@ -7,7 +7,7 @@ import { openTestSql } from '../../src/testing/index.ts'
 import { DIFFERENCES, expectedOf, OFF, ON, outcomeOf, play } from './libsql-calls.ts'
 import { withPods } from './pods.ts'
 
-const SEEDS = Array.from({ length: sized(3, 200) }, (_, i) => i + 1)
+const SEEDS = Array.from({ length: sized(1, 200) }, (_, i) => i + 1)
 const STEPS = 100
 const SCHEMA = `CREATE TABLE users (id INTEGER PRIMARY KEY, name TEXT UNIQUE, at DEFAULT CURRENT_DATE);
   CREATE TABLE orders (id INTEGER PRIMARY KEY, user REFERENCES users ON DELETE CASCADE, price INTEGER CHECK (price < 95));

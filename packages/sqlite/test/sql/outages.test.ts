@@ -2,6 +2,7 @@
 /** Statements that once stopped a whole group. */
 import { groupKey } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { sqlMachine } from '../support.ts'
 import { codeOf, column, withPods } from './pods.ts'
 
@@ -37,7 +38,7 @@ async function withDifferences({ replicas = 3, ...options }, work) {
 }
 
 describe('a write that stores different values on all members', () => {
-  it.for([{ replicas: 2 }, { replicas: 3 }, { replicas: 4 }, { replicas: 5 }, { quorum: 3 }])("leaves the leader's file (%o)", (options) =>
+  it.for([...sized([2, 3, 4], [2, 3, 4, 5]).map((replicas) => ({ replicas })), { quorum: 3 }])("leaves the leader's file (%o)", (options) =>
     withDifferences(options, async ({ members, leader, order, wait, rejoins }) => {
       const REPORT = "SELECT sql FROM sqlite_schema WHERE name = 'report'"
       const { sql } = leader()
@@ -50,7 +51,7 @@ describe('a write that stores different values on all members', () => {
     }),
   )
 
-  it.for([0, 1_000, 5_000])('stops no member if it comes twenty times, %d ms apart', (pause) =>
+  it.for(sized([0, 1_000], [0, 1_000, 5_000]))('stops no member if it comes twenty times, %d ms apart', (pause) =>
     withDifferences({}, async ({ members, order, wait }) => {
       for (let i = 0; i < 20; i++) {
         await members[i % 3].sql.execute(randomTable(`report${i}`))

@@ -114,7 +114,7 @@ it('sends new writers together and in order behind a long wait, unless the clien
     expect(await Promise.all(refused)).toEqual(['CLIENT_CLOSED', 'CLIENT_CLOSED'])
   }))
 
-it.each(sized([1, 8], [1, 8, 50]))(
+it.each(sized([8], [1, 8, 50]))(
   'commits at its capacity under an overload from %d clients, and while it drains',
   { tags: ['slow'] },
   (count) =>

@@ -20,7 +20,7 @@ describe.runIf(canRun('small volumes', canMount ? undefined : 'unshare cannot mo
     expect([Object.keys(oversized).length, fitting]).toEqual([8, 'ok, then ok'])
   })
 
-  it.each(Array.from({ length: sized(2, 20) }, (_, i) => i + 1))('kills lose no write, and store no refused one: seed %d', (seed) => {
+  it.each(Array.from({ length: sized(1, 20) }, (_, i) => i + 1))('kills lose no write, and store no refused one: seed %d', (seed) => {
     const { last, outcomes, stored, logged } = run('kills.ts', `${seed}`)
     const idsWith = (wanted) => outcomes.filter(([, outcome]) => outcome === wanted).map(([id]) => id)
     expect(last).toBe('ok')
