@@ -14,7 +14,7 @@ const FILES = {
   'packages/high/test/child.ts': "import '../src/index.ts'",
   'packages/high/test/child.process.test.ts': "fork(join(import.meta.dirname, 'child.ts'))",
   'packages/high/test/shared.test.ts': "import '../../low/test/support.ts'",
-  'apps/tool/src/main.ts': '',
+  'apps/tool/src/main.ts': "log('@mosaik/low')",
   'apps/other/test/tool.process.test.ts': 'type(`node ${root}/apps/tool/src/main.ts --help`)',
   'tools/test/tidy.test.ts': '',
   'tools/test/programs.process.test.ts': '',

@@ -11,7 +11,7 @@ export interface Repository {
 
 const CODE = /\.[cm]?[jt]sx?$/
 const COMMENT = /^\s*(?:\/?\*|\/\/).*$/gm
-const PATH_OR_PACKAGE = /(?<=')@?mosaik(?:\/[\w./-]+)?(?=')|(?<![\w./-])[\w./-]+\.\w+/g
+const PATH_OR_PACKAGE = /(?<=(?:from |import[ (]|require\(|resolve\()')@?mosaik[\w./-]*|(?<![\w./-])[\w./-]+\.\w+/g
 const TEST = /\.test\.ts$/
 /** The pages, and the code that their programs and commands run. The tests in `tools` and `examples` find these by patterns. */
 const DOCUMENTED = /\.md$|^(?:docs|examples|monitoring)\/|^(?:packages|apps)\/[^/]+\/(?!test\/)/
