@@ -30,7 +30,8 @@ it.each(['0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0', '0.1
       expect((await locks.acquire('lock')).token).toBeGreaterThan(stored.token)
 
       expect(await queue.getCompleted()).toMatchObject([{ id: 'done', returnvalue: 'sent' }])
-      expect(await queue.getFailed()).toMatchObject([{ id: 'failed', failedReason: 'no address' }])
+      const id = Number(version.split('.')[1]) < 14 ? 'failed' : 'bounced' // BullMQ now reserves the first
+      expect(await queue.getFailed()).toMatchObject([{ id, failedReason: 'no address' }])
       const worker = new Worker('mail', null, { connection: {} }, backend)
       for (const part of PARTS) expect((await worker.getNextJob('token')).data).toBe(part)
       await Promise.all([worker.close(true), queue.close()])

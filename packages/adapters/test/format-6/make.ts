@@ -10,7 +10,7 @@ const world = simWorld({ seed: 'format 6' })
 await world.run(async () => {
   const { ids, group, backend, queue, accounts, map, vec, set, cell, once, ranks, locks, jobs, topic } = await startProgram(world)
   const worker = new Worker('mail', null, { connection: {} }, backend)
-  await queue.addBulk(['done', 'failed'].map((jobId) => ({ name: 'mail', data: jobId, opts: { jobId } })))
+  await queue.addBulk(['done', 'bounced'].map((jobId) => ({ name: 'mail', data: jobId, opts: { jobId } })))
   await (await worker.getNextJob('token'))!.moveToCompleted('sent', 'token', false)
   await (await worker.getNextJob('token'))!.moveToFailed(new Error('no address'), 'token', false)
   await group.execute('first')
