@@ -1,7 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import type { CollectionReport } from '@mosaik/inspect'
 import { formatCount, formatDate, formatDuration, plural } from '../terminal/units.ts'
-import { getOrCreateList } from './groups.ts'
 import { byName, type NameOf, type ObservedNode } from './observed-node.ts'
 import type { CollectionState, GroupState, Overview, ReplicaState } from './types.ts'
 
@@ -67,8 +66,10 @@ function statesOf(
   const byReference = new Map<string, Replica[]>()
   const onClients = new Map<string, Replica[]>()
   for (const by of observed)
-    for (const report of by.report === undefined ? [] : reportsIn(by.report))
-      getOrCreateList(report.isOnClient === true ? onClients : byReference, report.group + report.id).push({ by, report })
+    for (const report of by.report === undefined ? [] : reportsIn(by.report)) {
+      const holders = report.isOnClient === true ? onClients : byReference
+      holders.getOrInsertComputed(report.group + report.id, () => []).push({ by, report })
+    }
   const states = Array.from(byReference, ([key, replicas]) =>
     collectionState(replicas, onClients.get(key) ?? [], groups.find(({ id }) => id === replicas[0]?.report.group)?.leader, nameOf),
   )
