@@ -45,6 +45,11 @@ export class Backlog {
     return this.#bytes
   }
 
+  /** Total payload size of the unsent items, in bytes. */
+  get waitingBytes(): number {
+    return this.#bytes - this.#sentBytes
+  }
+
   /** Number of unsent items. */
   get waiting(): number {
     return this.#ring.size - this.#sent

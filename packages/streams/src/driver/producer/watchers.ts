@@ -1,6 +1,5 @@
 import { LISTENER_TAG, VISITOR_TAG, WATCHER_TAG } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
-import { WINDOW_BYTES } from '../../wire/protocol.ts'
 import type { StreamsContext } from '../context.ts'
 import { Downstream, type DownstreamOptions } from './downstream.ts'
 
@@ -25,7 +24,6 @@ export class Watchers {
     const watcher = new Downstream({
       ...options,
       bufferSize: WATCHER_ITEMS,
-      bufferBytes: WINDOW_BYTES,
       lagging: 'drop',
       lag: 0,
       from: options.context.newSeries(),
