@@ -30,6 +30,11 @@ export function isFuture({ updatedAt }: Pick<StatementVersion, 'updatedAt'>, now
   return updatedAt > now + rules.maxTimeDrift
 }
 
+/** Whether a peer's catalog entry, or its notice that it has left, is dated too far behind the local clock. */
+export function isStale({ updatedAt }: Pick<StatementVersion, 'updatedAt'>, now: number, rules: AdmissionRules): boolean {
+  return updatedAt < now - rules.purgeAfter
+}
+
 /**
  * Decides whether a peer's received catalog entry, or its notice that it has left, replaces the one that is stored for
  * that peer. The same rule applies whether it came from gossip, a catalog sync or a call of `Discovery.feed`.
@@ -41,7 +46,7 @@ export function admit(
   rules: AdmissionRules,
 ): AdmissionResult {
   if (isFuture(candidate, now, rules)) return 'future'
-  if (candidate.updatedAt < now - rules.purgeAfter) return 'stale'
+  if (isStale(candidate, now, rules)) return 'stale'
   if (known === undefined) return 'new'
   // Handle a peer whose clock was ahead and has been set back. Its new entry must count as newer, although the stored
   // entry has a later date.
