@@ -10,7 +10,7 @@
  * @module
  */
 import { type Logger, MosaikError } from '@mosaik/core'
-import { check, closedError, optionNames, warnOnce } from '@mosaik/core/internal'
+import { check, closedError, leavable, optionNames, warnOnce } from '@mosaik/core/internal'
 import type { PubSubEngine } from 'graphql-subscriptions'
 import * as library from 'graphql-subscriptions'
 import { type Bus, type BusNetwork, type BusOptions, openBus, subjectPart } from './shared/bus.ts'
@@ -138,7 +138,12 @@ class MosaikPubSub extends library.PubSubEngine {
       subscribe: (trigger: string, onMessage: () => unknown) => this.subscribe(trigger, onMessage, options),
       unsubscribe: (id: number) => this.unsubscribe(id),
     }
-    return (engine.asyncIterableIterator ?? engine.asyncIterator).call(withOptions, triggers)
+    const events: AsyncIterableIterator<unknown> = (engine.asyncIterableIterator ?? engine.asyncIterator).call(withOptions, triggers)
+    // The library's iterator hangs if its reader leaves while it is still subscribing, or calls `next` afterwards.
+    return leavable(async function* (left) {
+      left.addEventListener('abort', () => void events.return?.().catch(() => {}))
+      yield* events
+    }) as never
   }
 
   override asyncIterableIterator(triggers: string | readonly string[], options?: object): never {

@@ -10,7 +10,7 @@
  * @module
  */
 import { EventEmitter } from 'node:events'
-import { logOnly } from '@mosaik/core/internal'
+import { leavable, logOnly } from '@mosaik/core/internal'
 import { type CacheOptions, openCache, type StoreMap, type StoreSource, type StoreView } from './shared/store-map.ts'
 
 export type { CacheOptions }
@@ -108,7 +108,11 @@ class MosaikKeyvStore extends EventEmitter implements KeyvStore {
     await (await this.#opened).clear(this.#prefix)
   }
 
-  async *iterator(): AsyncGenerator<[string, unknown], void> {
+  iterator(): AsyncGenerator<[string, unknown], void> {
+    return leavable(() => this.#entries()) // a pending read of the store ends by itself
+  }
+
+  async *#entries(): AsyncGenerator<[string, unknown], void> {
     const prefix = this.#prefix
     for await (const [key, value] of (await this.#opened).entries(prefix)) yield [key.slice(prefix.length), value]
   }

@@ -24,7 +24,12 @@ export interface Rendezvous {
    * listener.
    */
   onLocalPeer(found: (addresses: readonly string[]) => void): () => void
+  /** @internal Whether the first search for the peers that `onLocalPeer` reports is still running. */
+  readonly isInFirstSearch?: boolean
 }
+
+/** Time in which the peers on a node's machine or its local network respond to a search, ms. Such a search has no other end. */
+export const LOCAL_SEARCH_MS = 1_000
 
 /** This node's membership in one DHT, as returned by `Rendezvous.join`. */
 export interface RendezvousSession {

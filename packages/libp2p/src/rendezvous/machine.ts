@@ -2,7 +2,7 @@ import { lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Logger, MosaikError } from '@mosaik/core'
-import { componentLogger } from '@mosaik/core/internal'
+import { componentLogger, LOCAL_SEARCH_MS } from '@mosaik/core/internal'
 import type { ServiceHost } from '../host.ts'
 import { interfaceAddresses, isOutOfResources } from '../system.ts'
 import { decodeEntry, parseEntryFileName, type MachineEntry, entryFileName, networkTag, encodeEntry } from './logic/machine-entry.ts'
@@ -94,6 +94,7 @@ class MachinePeers implements PeerSource {
   readonly #directory = new MachineDirectory()
   readonly #me: MachineEntry
   readonly #serial: string
+  readonly #startedAt: number
   readonly #listeners: PeerListeners
   /** The addresses in each discovery file, by file name. The list is empty for files of other networks. */
   readonly #entries = new Map<string, readonly string[]>()
@@ -116,6 +117,7 @@ class MachinePeers implements PeerSource {
     this.#me = { network: networkTag(host.networkId), peer: host.id, pid: process.pid, start: ownStart() }
     this.#serial = host.prng.uint32().toString(36)
     this.#cursor = host.prng.uint32()
+    this.#startedAt = host.clock.monotonic()
   }
 
   start(): void {
@@ -137,6 +139,10 @@ class MachinePeers implements PeerSource {
 
   get isEmpty(): boolean {
     return this.#entries.values().every((addresses) => addresses.length === 0)
+  }
+
+  get isInFirstSearch(): boolean {
+    return !this.isEmpty && this.#host.clock.monotonic() < this.#startedAt + LOCAL_SEARCH_MS
   }
 
   async close(): Promise<void> {

@@ -1,5 +1,5 @@
 import { MosaikError, type PeerId, type Rendezvous, type RendezvousSession, type RendezvousTable, splitAddress } from '@mosaik/core'
-import { createClosing } from '@mosaik/core/internal'
+import { createClosing, leavable } from '@mosaik/core/internal'
 import type { ServiceHost } from '../host.ts'
 import { createIdentify } from './kad/identify.ts'
 import type { PeerSource } from './source.ts'
@@ -54,7 +54,10 @@ export async function createRendezvous(host: ServiceHost): Promise<RendezvousPar
       const dht = await opening
       return {
         provide: (key, options) => dht.provide(key, options),
-        find: (key, options) => dht.find(key, options),
+        find: (key, { signal } = {}) =>
+          leavable(async function* (left) {
+            yield* dht.find(key, { signal: signal === undefined ? left : AbortSignal.any([signal, left]) })
+          }),
         close: () => dht.close().finally(forget),
       }
     } catch (error) {
@@ -77,7 +80,13 @@ export async function createRendezvous(host: ServiceHost): Promise<RendezvousPar
     if (peerId !== undefined) host.learn(peerId, addresses)
   })
   return {
-    rendezvous: { join, onLocalPeer },
+    rendezvous: {
+      join,
+      onLocalPeer,
+      get isInFirstSearch() {
+        return sources.some((source) => source.isInFirstSearch)
+      },
+    },
     seek: async (peer) => void (await Promise.all(sources.map(async (source) => source.seek?.(peer)))),
     isSearching: () => sources.some(({ isEmpty }) => isEmpty !== true),
     close: () => closing.run(close),

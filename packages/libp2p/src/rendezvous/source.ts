@@ -11,6 +11,8 @@ export interface PeerSource {
   seek?(peer: PeerId): Promise<void>
   /** Whether the source knows that it has no peer to report. A search of a network never does. */
   readonly isEmpty?: boolean
+  /** Whether the source may still report peers that were running when it started. */
+  readonly isInFirstSearch: boolean
   close(): Promise<void>
 }
 

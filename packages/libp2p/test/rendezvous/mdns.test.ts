@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events'
 import { setImmediate as turn } from 'node:timers/promises'
 import { createWatch, silentLogger, uniqueId } from '@mosaik/core'
 import { systemClock as clock, systemPrng as prng } from '@mosaik/core/system'
+import { simWorld } from '@mosaik/core/testing'
 import { type Answer, encode } from 'dns-packet'
 import { expect, test } from 'vitest'
 import type { ServiceHost } from '../../src/host.ts'
@@ -74,6 +75,16 @@ test('a node queries at once when its addresses change, until it closes', async 
   setAddresses([])
   await turn()
   expect(sent.map((packet) => decodeMdnsMessage(SERVICE, packet))).toEqual([{ type: 'question' }, { type: 'question' }])
+})
+
+test('the first search lasts a second', async () => {
+  await using world = simWorld({ seed: 1 })
+  const host = { id: ME, networkId: uniqueId('lan'), logger: silentLogger, clock: world.clock, prng, addresses: createWatch([]) }
+  const local = await createMdnsPeers(host, async () => ({ send() {}, close: async () => {} }))
+  await world.run('999ms')
+  expect(local.isInFirstSearch).toBe(true)
+  await world.run('1ms')
+  expect(local.isInFirstSearch).toBe(false)
 })
 
 test('neither a listener that throws nor an unavailable socket causes a failure', async () => {

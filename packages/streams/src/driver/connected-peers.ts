@@ -1,5 +1,5 @@
 import { type Clock, createWatch, type Logger, MosaikError, type WaitOptions, type Watch, type WatchSource } from '@mosaik/core'
-import { explained, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
+import { explained, leavable, waitNames, warnUnknownOptions } from '@mosaik/core/internal'
 import { type Condition, conditionWaitNames, type Countable, describeProgress, isMet, resolveCondition } from '@mosaik/discovery/internal'
 import type { PeerCondition, When } from '../types.ts'
 
@@ -144,13 +144,19 @@ class ConditionWatch implements Watch<boolean> {
     return held
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<boolean, void, undefined> {
+  [Symbol.asyncIterator](): AsyncGenerator<boolean, void, undefined> {
+    return leavable((left) => this.#iterate(left))
+  }
+
+  async *#iterate(signal: AbortSignal): AsyncGenerator<boolean, void, undefined> {
     let last: boolean | undefined
-    for await (const _ of this.#source) {
-      const now = this.#test()
-      if (now === last) continue
-      last = now
-      yield now
+    try {
+      for (;;) {
+        last = await this.until((now) => now !== last, { signal })
+        yield last
+      }
+    } catch (error) {
+      if (!MosaikError.is(error, 'ERR_CLOSED')) throw error
     }
   }
 }

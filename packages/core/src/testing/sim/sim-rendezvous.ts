@@ -1,3 +1,4 @@
+import { leavable } from '../../async/leavable.ts'
 import { createMailbox } from '../../async/mailbox.ts'
 import type { WaitOptions, Watch } from '../../async/watch.ts'
 import { MosaikError } from '../../check/error.ts'
@@ -6,7 +7,7 @@ import type { NetworkId, PeerId, UniqueId } from '../../id/types.ts'
 import { callUser } from '../../log/logger.ts'
 import { splitAddress } from '../../net/address.ts'
 import type { NetworkSecrets } from '../../net/network-secret.ts'
-import type { Rendezvous, RendezvousSession, RendezvousTable } from '../../net/rendezvous.ts'
+import { LOCAL_SEARCH_MS, type Rendezvous, type RendezvousSession, type RendezvousTable } from '../../net/rendezvous.ts'
 import type { SimHost } from './host.ts'
 import type { Medium } from './medium.ts'
 import { secretMismatch } from './secrets.ts'
@@ -37,11 +38,16 @@ export class SimRendezvous implements Rendezvous {
   readonly #me: RendezvousPeer
   readonly #sessions = new Map<string, DhtMembership>()
   readonly #listeners = new Set<(addresses: readonly string[]) => void>()
+  #isInFirstSearch = false
 
   constructor(medium: Medium, hub: RendezvousHub, me: RendezvousPeer) {
     this.#medium = medium
     this.#hub = hub
     this.#me = me
+  }
+
+  get isInFirstSearch(): boolean {
+    return this.#isInFirstSearch
   }
 
   async join(table: RendezvousTable): Promise<RendezvousSession> {
@@ -56,7 +62,11 @@ export class SimRendezvous implements Rendezvous {
 
   onLocalPeer(found: (addresses: readonly string[]) => void): () => void {
     this.#listeners.add(found)
-    if (this.#listeners.size === 1) this.#query()
+    if (this.#listeners.size === 1 && this.#hub.isLocal) {
+      this.#isInFirstSearch = true
+      this.#me.host.after(LOCAL_SEARCH_MS, 'timer', () => (this.#isInFirstSearch = false))
+      this.#query()
+    }
     return () => void this.#listeners.delete(found)
   }
 
@@ -72,7 +82,7 @@ export class SimRendezvous implements Rendezvous {
 
   /** Queries the local network for peers immediately, and repeats the query every 10 s. */
   #query(): void {
-    if (this.#listeners.size === 0 || !this.#hub.isLocal) return
+    if (this.#listeners.size === 0) return
     for (const other of this.#hub.neighboursOf(this.#me)) {
       this.#medium.datagram(this.#me.host, other.host, 'mdns-query', MESSAGE_BYTES, () => {
         if (!other.isOpen) return
@@ -141,7 +151,11 @@ class DhtMembership implements RendezvousSession {
     })
   }
 
-  async *find(key: UniqueId, { signal }: WaitOptions = {}): AsyncGenerator<readonly string[], void, undefined> {
+  find(key: UniqueId, { signal }: WaitOptions = {}): AsyncIterable<readonly string[]> {
+    return leavable((left) => this.#find(key, signal === undefined ? [left] : [left, signal]))
+  }
+
+  async *#find(key: UniqueId, signals: readonly AbortSignal[]): AsyncGenerator<readonly string[], void, undefined> {
     const found = createMailbox<readonly string[]>({ capacity: MAX_FOUND, full: 'refuse' })
     const reported = new Set<PeerId>([this.#me.id])
     const collect = (server: DhtServer): [PeerId, readonly string[]][] => server.get(key, this.#medium.timeline.now)
@@ -156,7 +170,7 @@ class DhtMembership implements RendezvousSession {
     })
     if (open === 0) found.close()
     const timer = this.#me.host.after(ANSWER_MS, 'timer', () => found.close())
-    const all = AbortSignal.any(signal === undefined ? [this.#closing.signal] : [this.#closing.signal, signal])
+    const all = AbortSignal.any([this.#closing.signal, ...signals])
     const onAbort = (): void => found.close(all.reason as Error)
     all.addEventListener('abort', onAbort, { once: true })
     try {

@@ -51,6 +51,7 @@ export function createMainlinePeers(host: ServiceHost, isClosed = false): PeerSo
 }
 
 class MainlinePeers implements PeerSource {
+  isInFirstSearch = true
   readonly #host: ServiceHost
   readonly #isClosed: boolean
   readonly #logger: Logger
@@ -144,6 +145,7 @@ class MainlinePeers implements PeerSource {
       this.#hasWarned = false
       return isDone
     } catch (error) {
+      this.isInFirstSearch = false
       await this.#leave()
       if (this.#closing.signal.aborted) return false
       const level = this.#hasWarned ? 'debug' : 'warn'
@@ -176,6 +178,7 @@ class MainlinePeers implements PeerSource {
     const { id, clock, prng } = this.#host
     const own = decodeRecord(encodeRecord({ peer: id, at: clock.now(), addresses }))
     const results = await Promise.allSettled([this.#own, ...this.#slots].map((dhtKey) => this.#read(dht, dhtKey)))
+    this.isInFirstSearch = false
     const read = results.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
     if (read.length === 0) throw results.find((each) => each.status === 'rejected')?.reason
     const mine = read.filter(({ dhtKey }) => dhtKey === this.#own)
