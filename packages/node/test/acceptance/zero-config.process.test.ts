@@ -5,7 +5,7 @@ import { readdirSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { expect, it, onTestFinished } from 'vitest'
 import { latencyBound } from '../../../../tools/test/time.ts'
-import { createNetwork, peerIdOf, secretKey } from '../../src/index.ts'
+import { createNetwork, defineFunction, peerIdOf, secretKey } from '../../src/index.ts'
 
 const entries = (): string[] => readdirSync(process.env['MOSAIK_MACHINE_DIR']!)
 
@@ -41,4 +41,13 @@ it('finds a process by the name alone, and again when it was killed and runs ane
   expect(entries()).toHaveLength(2) // the killed process's entry has been removed
   // An idle machine needs a tenth of this bound.
   for (const { tookMs } of [first, second]) latencyBound(tookMs, 2_000)
+})
+
+it("a new node's callAll reaches the handlers that its first search finds, and nobody if it is alone", async () => {
+  const Ping = defineFunction('ping')
+  await using first = await createNetwork('zero-calls', { zeroConfig: 'machine' })
+  expect((await first.functions.caller(Ping).callAll()).size).toBe(0)
+  first.functions.serve(Ping, () => 'pong')
+  await using second = await createNetwork('zero-calls', { zeroConfig: 'machine' })
+  expect([...(await second.functions.caller(Ping).callAll())]).toEqual([[first.local.id, { status: 'fulfilled', value: 'pong' }]])
 })

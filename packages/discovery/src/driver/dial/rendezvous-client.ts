@@ -13,6 +13,8 @@ const JITTER = 1 / 3
 /** Timeout of one DHT publication or lookup, ms. */
 const ROUND_MS = 30_000
 const MAX_FOUND = 20
+/** Longest time for which a search counts as the first one, ms. A DHT that cannot be reached may take much longer to fail. */
+const FIRST_SEARCH_MS = 10_000
 
 /**
  * Finds a node's first peers without a bootstrap address. It searches the local network and a DHT. The DHT key is
@@ -22,11 +24,21 @@ export class RendezvousClient {
   readonly #node: DiscoveryContext
   readonly #connector: Connector
   readonly #key: UniqueId
+  readonly #startedAt: number
+  #isInFirstLookup: boolean
 
   constructor(node: DiscoveryContext, connector: Connector) {
     this.#node = node
     this.#connector = connector
     this.#key = deriveId(node.endpoint.networkId, 'rendezvous')
+    this.#startedAt = node.endpoint.clock.monotonic()
+    this.#isInFirstLookup = node.config.dht !== undefined
+  }
+
+  /** Whether this node's first search may still find peers, on its machine, on the local network or in a DHT. */
+  get isInFirstSearch(): boolean {
+    const { clock, rendezvous } = this.#node.endpoint
+    return (this.#isInFirstLookup || rendezvous.isInFirstSearch === true) && clock.monotonic() < this.#startedAt + FIRST_SEARCH_MS
   }
 
   /** Starts the search. Rejects with `ERR_INVALID_OPTION` if a bootstrap address of the DHT is malformed. */
@@ -58,6 +70,7 @@ export class RendezvousClient {
           if (++count >= MAX_FOUND) break
         }
       })
+      this.#isInFirstLookup = false
       // Sleep in short steps, so that a node that becomes isolated looks up peers again soon.
       for (let rest = interval; rest > 0; rest -= ISOLATED_MS) {
         await this.#pause(Math.min(ISOLATED_MS, rest), signal)

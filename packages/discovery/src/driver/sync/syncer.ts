@@ -50,6 +50,11 @@ export class Syncer {
     this.#protocol = new SyncProtocol(node, hooks)
   }
 
+  /** Whether a sync has brought this node a whole catalog. */
+  get hasCatalog(): boolean {
+    return !this.#isNewcomer
+  }
+
   /** Whether this node's first whole catalog is on its way. */
   get isLoading(): boolean {
     return this.#isNewcomer && this.#running.size > 0

@@ -1,5 +1,6 @@
-import { type Counter, type FunctionId, type Histogram, type MetricsScope, MosaikError, type PeerId } from '@mosaik/core'
-import { type AbortTracker, closedError, metricsScope, onPolicyChange } from '@mosaik/core/internal'
+import { type Counter, type FunctionId, type Histogram, type MetricsScope, MosaikError, type PeerId, sleep } from '@mosaik/core'
+import { type AbortTracker, closedError, deadline, metricsScope, onPolicyChange } from '@mosaik/core/internal'
+import type { PeerRoster } from '@mosaik/discovery'
 import type { CallerSettings } from '../../config.ts'
 import type { FunctionParts } from '../../define.ts'
 import { CALL_ABORTED, CallTally } from '../../logic/tally.ts'
@@ -14,6 +15,8 @@ const MAX_PENDING = { calls: 65_536, bytes: 256 * 1024 * 1024 }
 const START_ERRORS = new Set(['ERR_INVALID_DATUM', 'ERR_INVALID_OPTION', 'ERR_TOO_LARGE', 'ERR_OFFLINE', 'ERR_CLOSED'])
 /** Upper bounds of the buckets of `mosaik.functions.calls.duration`, in seconds. */
 const DURATION_BUCKETS = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30]
+/** Interval at which `untilCatalog` asks discovery, ms. Discovery has no event for the end of its first dials and its first search. */
+const CATALOG_POLL_MS = 20
 
 /** What all callers of a node share. */
 export interface DispatcherHost {
@@ -21,6 +24,7 @@ export interface DispatcherHost {
   /** The node's default timeout, in ms. */
   readonly timeout: number
   readonly aborts: AbortTracker<OutgoingCall>
+  readonly roster: PeerRoster
   readonly pending: { calls: number; bytes: number }
   readonly local: { readonly isClosing: boolean; isDraining(id: FunctionId): boolean }
   nodeOf(peerId: PeerId): HandlerNode
@@ -77,6 +81,24 @@ export class CallDispatcher implements CallOwner, RouteEvents {
 
   assertOpen(): void {
     if (this.#isClosed) throw closedError(`the caller of function ${this.parts.name}`)
+  }
+
+  /**
+   * Waits until a new node knows the handlers of its network, or has found that it is alone. Rejects with `ERR_OFFLINE` after
+   * `timeout` ms, or with the signal's reason.
+   */
+  async untilCatalog(timeout: number, signal: AbortSignal): Promise<void> {
+    const { clock, discovery } = this.context
+    const poll = async (within: AbortSignal): Promise<void> => {
+      while (discovery.awaitsCatalog === true) await sleep(clock, CATALOG_POLL_MS, { signal: within })
+    }
+    const late = (): Error =>
+      new MosaikError(
+        'ERR_OFFLINE',
+        `function ${this.parts.name} was not called, because this node was still looking for its peers after ${Math.round(timeout)} ms; give callAll a longer timeout, and check the bootstrap addresses`,
+      )
+    await deadline(clock, timeout, poll, late, { signal })
+    this.#host.roster.refresh()
   }
 
   /** Starts a call. Throws `ERR_CLOSED`, `ERR_OFFLINE` or the signal's reason if it cannot start. */
