@@ -36,6 +36,20 @@ describe('messages', () => {
         expect(decodeStart(encodeStart(lagging, from))).toEqual({ lagging, from })
   })
 
+  test('announce 2 to 64 subscriptions of a node', () => {
+    const subscribe = {
+      proof: uniqueId('p'),
+      stream: uniqueId('s'),
+      version: 1,
+      credit: { items: 1, bytes: 1 },
+      criteria: Uint8Array.of(0xa0),
+    }
+    const again = (wanted) => decodeSubscribe(encodeSubscribe({ ...subscribe, wanted }))
+    for (const wanted of [2, 64]) expect(again(wanted)).toEqual({ ...subscribe, wanted })
+    for (const refused of [() => again(1), () => again(65), () => decodeSubscribe(Uint8Array.of(5))])
+      expect(refused).toThrow(expect.objectContaining({ code: 'ERR_PROTOCOL' }))
+  })
+
   test('made of anything else throw ERR_PROTOCOL and nothing but that', { tags: ['slow'] }, async () => {
     const good = encodeSubscribe({
       proof: uniqueId('p'),

@@ -32,8 +32,6 @@ export class StreamsContext extends PeerContext implements ChannelContext {
   readonly consumerDialer: ConsumerDialer = new ConsumerDialer(this)
   /** The peers that no producer reports as unconnected: a warning has named them, or they have subscribed or answered a producer's dial. */
   readonly excusedPeers: Set<PeerId> = new Set()
-  /** Monotonic time at which the node's streams were created. */
-  readonly createdAt: number = this.clock.monotonic()
 
   /** Returns the warning for a stream whose send waits while its only consumer is on this node, or else undefined. */
   readonly #describeLocalWait: (stream: StreamId) => string | undefined

@@ -3,6 +3,8 @@ import type { InboundLimits } from '@mosaik/core/internal'
 import type { Lagging } from '../types.ts'
 
 export const STREAMS_PROTOCOL = '/mosaik/streams/1.1'
+/** The same protocol with two further messages, in which a consumer node reports its filters and that it is reading. */
+export const REPORTS_PROTOCOL = '/mosaik/streams/1.2'
 
 /** Maximum size of an encoded datum, in bytes. Sending a larger one fails with `ERR_TOO_LARGE`. */
 export const MAX_DATUM_BYTES: number = 16 * 1024 * 1024
@@ -66,3 +68,6 @@ export const INVITE_PROTOCOL = '/mosaik/streams/invite/1.0'
 
 /** Time after which received items are confirmed, ms. A producer that keeps unconfirmed items needs that to close. */
 export const CONFIRM_MS: Readonly<Record<Lagging, number>> = { backpressure: 20, wait: 20, disconnect: 1_000, drop: 1_000 }
+
+/** Interval at which a consumer that keeps reading reports that to its producers, ms. */
+export const READING_REPORT_MS = 2_000

@@ -1,13 +1,12 @@
 import type { Clock } from '@mosaik/core'
-import { UNREAD_MS } from '../../logic/lagging.ts'
+import { patienceMs } from '../../logic/patience.ts'
 import type { Downstream } from './downstream.ts'
+import { Standstill } from './standstill.ts'
 
 /** Time for which a consumer blocks sends before the producer warns, ms. */
 const WARN_MS = 10_000
 /** Interval at which a blocked send is tried again, ms. */
 const REVIEW_MS = 1_000
-/** A consumer's node gets this head start to pass over one of several consumers that share a subscription, ms. */
-const HEAD_START_MS = 1_000
 
 export interface BackpressureOptions {
   readonly clock: Clock
@@ -45,18 +44,17 @@ export class Backpressure {
   }
 
   #waitsFor(consumer: Downstream, isAnotherStarved: boolean): boolean {
-    const now = this.#options.clock.monotonic()
-    const standstill = (consumer.standstill ??= { since: now, starvesSince: undefined, hasWarned: false, isSpent: false })
-    if (!standstill.hasWarned && now - standstill.since >= WARN_MS) {
+    const { clock } = this.#options
+    const standstill = (consumer.standstill ??= new Standstill(clock))
+    if (!standstill.hasWarned && clock.monotonic() - standstill.since >= WARN_MS) {
       standstill.hasWarned = true
       this.#options.onBlocked(consumer)
     }
     if (!isAnotherStarved || consumer.hasCredit) {
-      standstill.starvesSince = undefined
+      standstill.stopCountdown()
       return true
     }
-    standstill.starvesSince ??= now
-    if (now - standstill.starvesSince >= UNREAD_MS + HEAD_START_MS) standstill.isSpent = true
+    standstill.countDown(patienceMs(consumer.unconfirmed.bytes))
     return !standstill.isSpent
   }
 }

@@ -66,6 +66,7 @@ export class ConsumerSearch {
 
   /** Ends the dials that have not begun, because the first sends wait no longer. */
   onFirstSends(): void {
+    if (!this.#isNew) return
     const { clock, consumerDialer } = this.#context
     const undialled = [...this.#list.keys()].filter((peerId) => !consumerDialer.isDialling(peerId))
     this.#isNew = false

@@ -71,6 +71,17 @@ export class ProducerWarnings {
     )
   }
 
+  /** A slow consumer is no fault, so this is not a warning. */
+  delaysClose(consumer: PeerId, count: number): void {
+    this.#logger.info(
+      'the producer of %s is closing, and still has %d items for the consumer on %s; it waits until that consumer has them or has read nothing for %d s, unless close() is given a timeout',
+      this.#name,
+      count,
+      consumer,
+      UNREAD_MS / 1_000,
+    )
+  }
+
   leftAtClose(consumer: PeerId, count: number): void {
     this.#logger[this.#settings.pubSub === undefined ? 'warn' : 'info'](
       'the producer of %s has closed with %d items that %s has not received or not confirmed; await flush() before closing, and check that the consumer runs and reads',
