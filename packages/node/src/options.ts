@@ -5,7 +5,6 @@ import type { InspectorOptions } from '@mosaik/inspect'
 import type { GroupsOptions, ReplicaOptions } from '@mosaik/raft'
 import type { CloseOnSignalOptions, NetworkOptions } from './types.ts'
 
-const DEFAULT_CLOSE_MS = 5_000
 export const MAX_CLOSE_TIMEOUT = '24h'
 const MEMBERS = { min: 1, max: 255, default: undefined }
 
@@ -39,8 +38,8 @@ export const NETWORK: OptionNames = optionNames<NetworkOptions>('createNetwork',
   signal: true,
 })
 
-export function closeTimeout(timeout: Duration | undefined): number {
-  return check.duration('timeout', timeout, { min: 0, max: MAX_CLOSE_TIMEOUT, default: DEFAULT_CLOSE_MS })
+export function closeTimeout(timeout: Duration | undefined): number | undefined {
+  return check.duration('timeout', timeout, { min: 0, max: MAX_CLOSE_TIMEOUT, default: undefined })
 }
 
 /** Returns the network's `groups` options, completed from its own {@link ReplicaOptions}, `client` and `zone`. */

@@ -221,8 +221,12 @@ export interface Network extends AsyncDisposable {
    * Closes this node: delivers the data already sent, leaves all groups, notifies the peers and releases all resources.
    * Pending calls reject with `ERR_CLOSED`. Idempotent.
    *
-   * Closing takes at most `timeout` (default 5 s, at most 24 h), even if peers do not respond. Groups use that time
+   * Closing takes at most `timeout` (at most 24 h), even if peers do not respond. Groups use that time
    * to hand over their leadership and state to the remaining members, so a large state needs a longer timeout.
+   *
+   * Without a `timeout`, handlers and groups get 5 s. The node then stays until its producers have delivered their items
+   * to every consumer that keeps reading, like `Producer.close`. A later call with a `timeout` shortens a close that is
+   * still waiting, and so does a signal under `closeOnSignal`.
    *
    * The node takes no new calls, jobs or topic entries. Running handlers finish first, and can still use the whole
    * network. They get all but the last second of `timeout`, and at least half of it. After that their signals abort, and
