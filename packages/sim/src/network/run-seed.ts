@@ -1,6 +1,7 @@
 import type { SeedOutcome, RunOptions } from '../outcome.ts'
 import { undoCatalogFaults } from './actors/catalog-faults.ts'
 import { closeProducer } from './actors/producer.ts'
+import { playDeliveries } from './deliveries/play.ts'
 import { NETWORK_INVARIANTS } from './invariants/index.ts'
 import {
   catalogsConverge,
@@ -34,7 +35,7 @@ const FLOW_MS = 35_000
 const STABLE_MS = 3_000
 /** Time within which the remaining nodes must have removed a departed node from their catalogs. */
 const GOODBYE_MS = 1_500
-const WITHIN_MS = 3_600_000
+const WITHIN_MS = 7_200_000
 
 export interface NetworkRunOptions extends RunOptions {
   /** The invariants to check. Default: all. */
@@ -97,8 +98,9 @@ async function play(sim: NetworkSim): Promise<number> {
   await flow(sim)
   await stay(sim)
   await leaveAll(sim)
-  sim.phase = 'successions'
+  sim.phase = 'epilogue'
   await playSuccessions(sim)
+  await playDeliveries(sim)
   return took
 }
 
@@ -111,7 +113,7 @@ async function assemble(sim: NetworkSim): Promise<void> {
 }
 
 async function tick(sim: NetworkSim): Promise<void> {
-  while (sim.violation === undefined && sim.phase !== 'successions') {
+  while (sim.violation === undefined && sim.phase !== 'epilogue') {
     await elapseNetwork(sim, TICK_MS)
     seeAll(sim)
     await elapseNetwork(sim, 0) // lets the event listeners catch up first

@@ -48,7 +48,8 @@ export type NetworkInvariant = InvariantSpec<NetworkSim, NetworkProbe>
 const STORY_LINES = 40
 const TRACE_LINES = 25
 
-export type Phase = 'safety' | 'healing' | 'farewell' | 'successions'
+/** In the `epilogue`, the planned nodes have left, and further scenarios run on networks of their own. */
+export type Phase = 'safety' | 'healing' | 'farewell' | 'epilogue'
 
 /** A period in which some machines could not reach some others. */
 export interface Disturbance {
