@@ -102,7 +102,7 @@ describe('a producer that closes', () => {
       expect(a!.discovery.me.streams.has(Ticks.id)).toBe(false)
       expect(producer.isOnline).toBe(false)
       await closed
-      expect(world.now - before).toBeCloseTo(30_000, -3)
+      expect(world.now - before).toBeCloseTo(61_000, -3)
       await b!.discovery.catalog.until((catalog) => catalog.get(a!.local.id)?.streams.size === 0)
     }))
 
@@ -195,7 +195,7 @@ describe('closed streams', () => {
       fill(producer)
       world.pause(b!)
       const before = world.now
-      await a!.close()
+      await a!.close({ timeout: '5s' })
       expect(world.now - before).toBeLessThan(5_500)
       const again = world.now
       await c!.close({ timeout: 200 })
