@@ -114,13 +114,16 @@ describe('a closing producer', () => {
     }))
 
   test('serves a reader that shares its subscription with a stuck consumer', () =>
-    scenario(async ({ world, a, b }) => {
+    scenario(async ({ world, a, b, c }) => {
       const reader = b.streams.consume(Numbers, { bufferSize: 4 })
       b.streams.consume(Numbers, { bufferSize: 4 })
+      await fillFrom(c)
       const producer = a.streams.produce(Numbers)
       await sendAll(producer, range(0, 10))
       const closed = producer.close()
       await world.pass('30s')
+      await take(reader, 4)
+      await world.pass('1900ms') // The reader empties its queue before the next report is due.
       expect(await take(reader, 10)).toEqual(range(0, 10))
       await closed
     }))

@@ -69,8 +69,8 @@ describe('network.close', () => {
     stage(1, async (scene) => {
       const { logger, info, warn } = recorder()
       const { importer, script, rows } = await afterSending(scene, 50, { logger })
+      scene.world.shapePath(script, importer, { latency: 20 })
       await script[Symbol.asyncDispose]()
-      await scene.pass(100)
       expect(importer.discovery.catalog.value.size).toBe(0)
       await scene.pass(60_000)
       expect([rows.length, warn]).toEqual([1_500, []])
@@ -208,6 +208,7 @@ describe("a new producer's first items reach every filter of a node", () => {
           )
         let consumers = situation.includes('starts') ? undefined : open()
         const script = situation.includes('own') ? desk : await node()
+        if (consumers === undefined) await pass(20_000) // A node that has joined ends its wait at once if it knows no consumer.
         const sent = sendAll(script.streams.produce(Rows))
         await pass(10_000)
         consumers ??= open()
