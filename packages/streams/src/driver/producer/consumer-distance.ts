@@ -25,6 +25,10 @@ export class ConsumerDistance {
     return this.#measuring.values().some((peerId) => !this.#connectedAtStart.has(peerId))
   }
 
+  isMeasuring(peerId: PeerId): boolean {
+    return this.#measuring.has(peerId)
+  }
+
   /** Measures each connected peer among `missing` once. */
   measure(missing: readonly PeerId[]): void {
     const connected = this.#context.endpoint.connections.value
