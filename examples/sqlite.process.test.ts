@@ -59,7 +59,7 @@ it(
     const [pod] = manifest('statefulset').template.spec.containers
     const [job] = manifest('backup').jobTemplate.spec.template.spec.containers
     const secret = { 'network-secret': 'a'.repeat(64), 'sql-key': 'shop key' }
-    const shared = { MOSAIK_MACHINE_DIR: room.path, NODE_OPTIONS: '--conditions=@mosaik/source' }
+    const shared = { MOSAIK_MACHINE_DIR: room.path, NODE_OPTIONS: `${process.env.NODE_OPTIONS} --conditions=@mosaik/source` }
     const start = (command, n, env) =>
       type(`cd examples/tutorials/sqlite && exec ${command}`, {
         ...shared,
