@@ -1,8 +1,11 @@
 import { sleep } from '@mosaik/core'
+import { MOSAIK_VERSION } from '@mosaik/core/internal'
 import { inspect, withRates } from '@mosaik/inspect'
 import { defineMap, MosaikError, type Network } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { expect, it } from 'vitest'
+import { saveCollections } from '../src/data/backup/save.ts'
+import { diagnose } from '../src/monitor/diagnose.ts'
 import { createMonitor, type FetchReport, type MonitorOptions, VISITOR } from '../src/monitor/index.ts'
 import { observedNode } from './reports.ts'
 
@@ -20,7 +23,8 @@ it('polls all nodes concurrently with a timeout each, and skips visitors', async
     asked.push(peer)
     if (peer === slow.local.id) return new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason as Error)))
     if (peer === old.local.id) throw new MosaikError('ERR_NOT_SERVED', 'its version is older')
-    return { ...observedNode('x').report!, at: 100 * asked.length }
+    const { report } = observedNode('x')
+    return { ...report, node: { ...report.node, mosaik: MOSAIK_VERSION }, at: 100 * asked.length }
   }
   using monitor = createMonitor(me, { ask, compare })
   const begun = world.now
@@ -40,6 +44,23 @@ it('polls all nodes concurrently with a timeout each, and skips visitors', async
   const fewer = monitor.overview.until((overview) => overview.nodes.length === 3)
   await world.run(good.close())
   await world.run(fewer)
+})
+
+it('reads no report of a release before the previous one, so doctor and backup fail', async () => {
+  await using world = simWorld({ seed: 1, lan: true })
+  const me = await world.node('net', { discovery: { tags: VISITOR } })
+  const old = await world.node('net')
+  await world.run(old.database('shop').writer(defineMap('prices')).set('hat', 7))
+  const ask = async (...args) => {
+    const report = await inspect(...args)
+    return { ...report, node: { ...report.node, mosaik: '0.13.0' } }
+  }
+  using monitor = createMonitor(me, { ask, compare })
+  const nodes = diagnose(await world.run(monitor.refresh()), world.clock.now()).find(({ check }) => check === 'nodes')
+  expect(nodes).toMatchObject({ verdict: 'problem', help: expect.stringMatching(/runs Mosaik 0\.13\.0.*upgrade the node/) })
+  const options = { signal: new AbortController().signal, secrets: [], only: [], exclude: [], onProgress() {}, onCopied() {} }
+  const backup = await world.run(saveCollections({ network: me, monitor }, options))
+  expect(backup.missing).toMatchObject([{ title: expect.stringContaining('shop') }])
 })
 
 it('measures the writes of each database and collection, and finds the node that is nearest to its memory limit', async () => {

@@ -1,6 +1,7 @@
 import { createWatch, MosaikError, type PeerId, sleep, type WaitOptions, type Watch } from '@mosaik/core'
 import { deadline, TRANSIENT_TAG, UNREADY_TAG, VISITOR_TAG } from '@mosaik/core/internal'
 import type { Inspectable, InspectOptions, NodeReport } from '@mosaik/inspect'
+import { isBeforePreviousRelease, PREVIOUS_RELEASE } from '@mosaik/raft/internal'
 import { awaitedBy } from './awaited-peers.ts'
 import { failedAmong } from './failed-tags.ts'
 import type { ObservedNode } from './observed-node.ts'
@@ -124,6 +125,7 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
     try {
       const answer = async (inner: AbortSignal): Promise<{ readonly report: NodeReport; readonly drift: number }> => {
         const report = await ask(network, peer, { ...options, signal: inner })
+        refuseOldRelease(report)
         return { report, drift: report.at - clock.now() }
       }
       const [{ report, drift }, rtt] = await Promise.all([
@@ -176,6 +178,15 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
       overview.close()
     },
   }
+}
+
+/** An old report lacks facts that the commands rely on, so a backup could omit a failed group and still succeed. */
+function refuseOldRelease({ node: { mosaik = '' } }: NodeReport): void {
+  if (!isBeforePreviousRelease(mosaik)) return
+  throw new MosaikError(
+    'ERR_UNSUPPORTED',
+    `it runs Mosaik ${mosaik}, and this command needs ${PREVIOUS_RELEASE} or newer; use the command of that node's version, or upgrade the node`,
+  )
 }
 
 /**
