@@ -185,6 +185,6 @@ describe('contexts', () => {
   })
 })
 
-it.each(['+/8=', '+/8', '-_8'])('reads the bytes %s in either alphabet of base64', (text) => {
+it.each(['+/8=', '+/8', '-_8', '+/8==', '+/8=\u00a0'])('reads the bytes %s in either alphabet of base64', (text) => {
   expect(parseJson(`{"$bytes":"${text}"}`)).toEqual(Uint8Array.of(0xfb, 0xff))
 })

@@ -131,10 +131,11 @@ function numberFrom(text: string): number {
   throw new MosaikError('ERR_INVALID_DATUM', `$number is ${JSON.stringify(text)}; it must be a number, NaN, Infinity or -Infinity`)
 }
 
-/** Accepts both alphabets of base64, with or without padding. */
+/** Accepts both alphabets of base64, with any padding and white space. */
 function bytesFrom(text: string): Uint8Array {
+  const digits = text.replaceAll(/\s/g, '').replace(/(?<!=)=+$/, '')
   try {
-    return Uint8Array.fromBase64(text.replaceAll('-', '+').replaceAll('_', '/'))
+    return Uint8Array.fromBase64(digits.replaceAll('-', '+').replaceAll('_', '/'))
   } catch {
     throw new MosaikError('ERR_INVALID_DATUM', `$bytes is ${JSON.stringify(text.slice(0, 40))}; it must be base64, such as "aGk="`)
   }
