@@ -3,21 +3,20 @@
 export const WARNING_REASONS = ['no-peer', 'no-leader', 'secret-mismatch', 'restored-volumes', 'other'] as const
 export type WarningReason = (typeof WARNING_REASONS)[number]
 
-class ReasonMark {
-  readonly reason: WarningReason
+/** The reason is no argument of the log call, because the logger of a program's own endpoint would print it. */
+let current: WarningReason = 'other'
 
-  constructor(reason: WarningReason) {
-    this.reason = reason
+/** Runs `warn`, which logs one warning, and gives that warning a reason. */
+export function warnWithReason(reason: WarningReason, warn: () => void): void {
+  current = reason
+  try {
+    warn()
+  } finally {
+    current = 'other'
   }
 }
 
-/** Gives a warning a reason. Pass the result as the last argument of a call of the endpoint's logger, which does not log it. */
-export function warningReason(reason: WarningReason): object {
-  return new ReasonMark(reason)
-}
-
-/** Returns the reason of a log call, and its other arguments. */
-export function splitReason(args: readonly unknown[]): { readonly reason: WarningReason; readonly rest: readonly unknown[] } {
-  const last = args.at(-1)
-  return last instanceof ReasonMark ? { reason: last.reason, rest: args.slice(0, -1) } : { reason: 'other', rest: args }
+/** Returns the reason of the warning that is being logged. */
+export function currentWarningReason(): WarningReason {
+  return current
 }
