@@ -15,6 +15,7 @@ import {
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { itInCampaign } from './in-campaign.ts'
 import { sized, TIME_FACTOR } from './time.ts'
 import { createProjects } from '../projects.ts'
 import type { Project } from '../projects.ts'
@@ -58,13 +59,12 @@ it('the repository installs from git and from a packed archive, and runs example
 })
 
 // This test and that of a registry install everything once more, so only the campaign runs them.
-if (sized(false, true))
-  it('an install from git without scripts fails as docs/installing.md quotes', { timeout: 300_000 * TIME_FACTOR }, async () => {
-    const project = projects.create('no-scripts')
-    await project.run('npm', 'install', '--allow-git=root', '--ignore-scripts', repository)
-    const { code } = blocks.find((block) => block.page === 'docs/installing.md' && block.code.includes('ERR_MODULE_NOT_FOUND'))
-    await expect(project.runFirst()).rejects.toThrow(code.trim().replaceAll('…', realpathSync(project.path)))
-  })
+itInCampaign('an install from git without scripts fails as docs/installing.md quotes', { timeout: 300_000 * TIME_FACTOR }, async () => {
+  const project = projects.create('no-scripts')
+  await project.run('npm', 'install', '--allow-git=root', '--ignore-scripts', repository)
+  const { code } = blocks.find((block) => block.page === 'docs/installing.md' && block.code.includes('ERR_MODULE_NOT_FOUND'))
+  await expect(project.runFirst()).rejects.toThrow(code.trim().replaceAll('…', realpathSync(project.path)))
+})
 
 describe('one layer alone', () => {
   const STREAMS = ['core', 'discovery', 'libp2p', 'streams']
@@ -115,28 +115,27 @@ describe('one layer alone', () => {
     expect(await colleague.run('node', '--print', "require('@mosaik/streams').isUpdated + ''")).toBe('true\n')
   })
 
-  if (sized(false, true))
-    it('npm publishes an archive only to a registry that is named, from which the layers install', async () => {
-      await using registry = await startRegistry()
-      const publisher = projects.create('publisher')
-      cpSync(join(project.path, 'vendor'), join(publisher.path, 'release'), { recursive: true })
-      const archive = `mosaik-${manifest('.').version}.tgz`
-      cpSync(join(fromGit.path, archive), join(publisher.path, 'release', archive))
-      // The registry is also npm's default, so that a missing guard publishes nowhere else.
-      const shell = (line: string) => run('sh', ['-ec', line], { cwd: publisher.path, env: registry.environment(publisher.path) })
+  itInCampaign('npm publishes an archive only to a registry that is named, from which the layers install', async () => {
+    await using registry = await startRegistry()
+    const publisher = projects.create('publisher')
+    cpSync(join(project.path, 'vendor'), join(publisher.path, 'release'), { recursive: true })
+    const archive = `mosaik-${manifest('.').version}.tgz`
+    cpSync(join(fromGit.path, archive), join(publisher.path, 'release', archive))
+    // The registry is also npm's default, so that a missing guard publishes nowhere else.
+    const shell = (line: string) => run('sh', ['-ec', line], { cwd: publisher.path, env: registry.environment(publisher.path) })
 
-      for (const name of [archive, 'mosaik-core-*.tgz'])
-        await expect(shell(`npm publish ./release/${name}`)).rejects.toThrow('none://name-your-registry-with--registry')
-      expect(registry.published()).toEqual([])
+    for (const name of [archive, 'mosaik-core-*.tgz'])
+      await expect(shell(`npm publish ./release/${name}`)).rejects.toThrow('none://name-your-registry-with--registry')
+    expect(registry.published()).toEqual([])
 
-      await shell(commandsWith('npm publish').split('\n')[1].replace('<URL of your registry>', registry.url))
-      expect(registry.published().toSorted()).toEqual([...STREAMS.map((name) => `@mosaik/${name}`), 'mosaik'])
+    await shell(commandsWith('npm publish').split('\n')[1].replace('<URL of your registry>', registry.url))
+    expect(registry.published().toSorted()).toEqual([...STREAMS.map((name) => `@mosaik/${name}`), 'mosaik'])
 
-      const user = projects.create('from-registry')
-      writeFileSync(join(user.path, '.npmrc'), `@mosaik:registry=${registry.url}`)
-      await user.run('sh', '-ec', commandsWith('npm install @mosaik/streams'))
-      await expectStreams(user)
-    })
+    const user = projects.create('from-registry')
+    writeFileSync(join(user.path, '.npmrc'), `@mosaik:registry=${registry.url}`)
+    await user.run('sh', '-ec', commandsWith('npm install @mosaik/streams'))
+    await expectStreams(user)
+  })
 
   it.each([
     ['a mistyped layer', ['stream'], {}, /^mosaik: "stream" is not a layer; choose from adapters, .* streams, /],

@@ -78,7 +78,7 @@ describe('the tiers', () => {
     const all = Array.from(scripts[name].matchAll(/--project (\S+)/g), ([, project]) => project)
     const parts = steps.filter(({ script }) => script === name)
     const run = parts.flatMap(({ flags }) => all.filter((project) => !flags.split(' ').includes(`--project=!${project}`)))
-    expect(run.toSorted()).toEqual(all.toSorted())
+    expect([new Set(run), run.length]).toEqual([new Set(all), all.length])
 
     const shards = jobs.filter((job) => job.scripts === name).map(({ flags = '--shard=1/1' }) => flags)
     expect(shards).toEqual(shards.map((_, i) => `--shard=${i + 1}/${shards.length}`))

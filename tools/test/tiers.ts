@@ -21,7 +21,7 @@ export function filesWithLatencyBounds(): string[] {
 
 /** Returns the test files that have a quick and a full size. The campaign runs them again at full size. */
 export function sizedFiles(): string[] {
-  return tests.filter((path) => /^import .*\bsized\b.*\/time\.ts'$/m.test(read(path)) || path.includes('/sim/test/seeds/'))
+  return tests.filter((path) => /^import .*\b(?:sized|itInCampaign)\b/m.test(read(path)) || path.includes('/sim/test/seeds/'))
 }
 
 /** Returns those of the files that have a test with the tag `slow`. */
