@@ -28,6 +28,19 @@ async function timed(world, work) {
   return [result, world.now - began]
 }
 
+it('callAll does not wait on a node that has long been alone, while its first peer joins', async () => {
+  await using world = simWorld({ seed: 1, latency: 300 })
+  const lone = await world.node('app')
+  lone.functions.serve(Forget, () => {})
+  const caller = lone.functions.caller(Forget)
+  await world.run('1m')
+  await world.node('app', { bootstrap: lone.local.addresses })
+  for (let i = 0; i < 50; i++) {
+    expect(await timed(world, caller.callAll(1))).toMatchObject([{ size: 1 }, 0])
+    await world.run(100)
+  }
+})
+
 describe('callAll on a new node', () => {
   it.each([
     ['a bootstrap node', {}, throughBootstrap],
