@@ -36,14 +36,15 @@ class LeavableGenerator<T> implements AsyncGenerator<T, void, undefined> {
     })
   }
 
-  return(): Promise<IteratorResult<T, void>> {
-    if (this.#leaving.signal.aborted) return Promise.resolve(END)
+  return(value?: void | PromiseLike<void>): Promise<IteratorResult<T, void>> {
+    const ended = async (): Promise<IteratorReturnResult<void>> => ({ done: true, value: await value })
+    if (this.#leaving.signal.aborted) return ended()
     // The source is idle, as at a `break`, so its `finally` blocks run before the reader continues.
-    if (this.#pending.length === 0) return this.#source.return()
+    if (this.#pending.length === 0) return this.#source.return(value)
     for (const resolve of this.#pending.splice(0)) resolve(END)
     this.#leaving.abort(new MosaikError('ERR_CLOSED', 'the reader has left the iteration'))
     this.#source.return().catch(() => {}) // nobody is left to receive an error
-    return Promise.resolve(END)
+    return ended()
   }
 
   async throw(error: unknown): Promise<never> {
