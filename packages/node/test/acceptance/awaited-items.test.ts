@@ -258,3 +258,34 @@ describe("a new producer's first items reach every filter of a node", () => {
       expect(world.now).toBe(began)
     }))
 })
+
+it('a node whose close waits for a slow reader delays no new producer', { tags: ['slow'] }, () =>
+  stage(1, async (scene) => {
+    const Other = defineStream('other')
+    const [leaving, importer, late] = await scene.nodes(3)
+    for (const { streams } of [leaving, importer]) streams.consume(Other)
+    store(scene, importer, 500)
+    await sendRows(leaving.streams.produce(Rows), 1_500)
+    void leaving.close()
+    await scene.pass(10_000)
+    const began = scene.world.now
+    await late.streams.produce(Other).send(1)
+    expect(scene.world.now - began).toBeLessThan(500)
+    await leaving.close({ timeout: '1s' })
+  }),
+)
+
+it('a broken connection gives a consumer that has stopped reading no more time', { tags: ['slow'] }, () =>
+  stage(1, async ({ world, nodes, pass }) => {
+    const [script, importer] = await nodes(2, { logger: false })
+    importer.streams.consume(Rows)
+    const producer = script.streams.produce(Rows)
+    await sendRows(producer, 1_500)
+    await pass(70_000)
+    world.breakConnection(script, importer)
+    await pass(3_000)
+    const began = world.now
+    await producer.close()
+    expect(world.now - began).toBeLessThan(3_000)
+  }),
+)
