@@ -115,7 +115,7 @@ describe('one layer alone', () => {
     expect(await colleague.run('node', '--print', "require('@mosaik/streams').isUpdated + ''")).toBe('true\n')
   })
 
-  itInCampaign('npm publishes an archive only to a registry that is named, from which the layers install', async () => {
+  itInCampaign('npm publishes an archive only to a registry that is named, from which the layers install', {}, async () => {
     await using registry = await startRegistry()
     const publisher = projects.create('publisher')
     cpSync(join(project.path, 'vendor'), join(publisher.path, 'release'), { recursive: true })
