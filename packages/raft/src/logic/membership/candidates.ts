@@ -4,6 +4,7 @@ import type { Peer } from '../peer.ts'
 import { isVoterPeer, type State } from '../state.ts'
 import { joinTimeOf } from './age.ts'
 import { isCaughtUp, isSilent, peerOfVoter, wasCaughtUp } from './follower-health.ts'
+import { awaitsSecondDisk } from './mixed-fleet.ts'
 import { isGoneForGood } from './reachability.ts'
 import { type VoterCandidate, chooseVoters, type VoterPresence, type VoterChoice } from './voter-selection.ts'
 
@@ -21,7 +22,8 @@ export function wantedVoters(s: State): VoterChoice {
       members.push(candidateOf(peer, presenceOfLearner(s, peer, youngest, mayWait), false))
   }
   const { replicas, quorum, maxVoters } = s.options
-  return chooseVoters(members, { replicas, quorum, maxVoters, isMixed: configuration.isMixed === true, vacancy: s.vacancy })
+  const isMixed = configuration.isMixed === true || awaitsSecondDisk(s)
+  return chooseVoters(members, { replicas, quorum, maxVoters, isMixed, vacancy: s.vacancy })
 }
 
 export function ownCandidate(s: State): VoterCandidate {

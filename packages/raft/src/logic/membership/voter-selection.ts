@@ -50,7 +50,7 @@ export interface VoterPolicy {
   readonly replicas?: number | undefined
   readonly quorum: number
   readonly maxVoters: number
-  /** See `Configuration.isMixed`. */
+  /** Whether only members on disk may vote. See `Configuration.isMixed` and `awaitsSecondDisk`. */
   readonly isMixed: boolean
   /** The numbers of voters, and of voters on disk, up to which `new` members need not wait. */
   readonly vacancy: { readonly places: number; readonly disks: number } | undefined

@@ -25,7 +25,7 @@ export function unsettledReasons<M extends AnySimMachine>(members: readonly Clus
   const standings = new Map(group.members.value.map(({ peerId, standing }) => [peerId, standing]))
   const lacks: string[] = []
   const votes = [...standings.values()].filter((standing) => standing === 'voter').length
-  const electorate = chooseVoters(members.flatMap(claimOf), policyOf(members)).voters
+  const electorate = chooseVoters(members.flatMap(claimOf), policyOf(members, group.leadership.awaitsSecondDisk)).voters
   // An absent voter on disk keeps its seat.
   const disks = members.filter(({ id, isDurable }) => isDurable && standings.get(id) === 'voter').length
   const isSeatKept = votes === 3 && disks === 2 && (voters ?? electorate.length) === 2
@@ -67,9 +67,9 @@ function consensusOf<M extends AnySimMachine>(member: ClusterMember<M> | undefin
   return typeof consensus === 'object' ? consensus : {}
 }
 
-function policyOf<M extends AnySimMachine>([member]: readonly ClusterMember<M>[]): VoterPolicy {
+function policyOf<M extends AnySimMachine>([member]: readonly ClusterMember<M>[], isMixed: boolean): VoterPolicy {
   const { replicas, quorum } = sizingOf(member?.joining ?? {})
-  return { replicas, quorum, maxVoters: maxVotersOf(consensusOf(member), replicas), isMixed: false, vacancy: undefined }
+  return { replicas, quorum, maxVoters: maxVotersOf(consensusOf(member), replicas), isMixed, vacancy: undefined }
 }
 
 /**
