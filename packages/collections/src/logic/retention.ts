@@ -1,4 +1,4 @@
-import { check } from '@mosaik/core/internal'
+import { check, refuseSpellings } from '@mosaik/core/internal'
 import type { Retention } from '../types/retention.ts'
 import { type Argument, checkedArgument } from './values/argument.ts'
 
@@ -11,6 +11,7 @@ export type GivenRetention = readonly [entries: number | null, bytes: number | n
 /** Checks an option of the type `Retention`. Throws `ERR_INVALID_OPTION`. */
 export function givenRetention(given: Retention | undefined, name: string = 'retention'): GivenRetention {
   const { entries, bytes, age } = check.options(name, given)
+  refuseSpellings(name, given, ['entries', 'bytes', 'age'])
   return [
     entries === undefined || entries === Infinity ? (entries ?? null) : check.integer<number>(`${name}.entries`, entries, { min: 0 }),
     bytes === undefined || bytes === Infinity ? (bytes ?? null) : check.integer<number>(`${name}.bytes`, bytes, { min: 0 }),

@@ -1,4 +1,5 @@
 import { createTicket, type Duration, MosaikError, type Ticket } from '../index.ts'
+import { refuseSpellings } from '../check/option-names.ts'
 import { check } from '../check/options.ts'
 import { systemClock } from '../system/index.ts'
 import { LAST_MS, readClaims } from './claims.ts'
@@ -9,6 +10,7 @@ import { JWT_CLASS, MAX_TOKEN_BYTES, signingInput, toBase64url } from './token.t
 import type { JwtKeyInput, JwtIssueOptions } from './types.ts'
 
 const DEFAULT_EXPIRES_IN: Duration = '60m'
+const OPTIONS = ['key', 'peer', 'issuer', 'audience', 'subject', 'expiresIn', 'expiresAt', 'issuedAt', 'notBefore', 'tokenId', 'claims']
 
 /**
  * Issues a signed ticket for `peer`. The header is `{ alg, typ: 'JWT' }`. The payload has `sub` (the peer), `iat`
@@ -21,6 +23,7 @@ const DEFAULT_EXPIRES_IN: Duration = '60m'
  * KiB that validators accept.
  */
 export function issueJwt(options: Omit<JwtIssueOptions, 'key'> & { readonly key: JwtKeyInput }): Ticket {
+  refuseSpellings('issueJwt', options, OPTIONS)
   const key = signingKey(options.key, 'key')
   const input = signingInput({ alg: key.alg, typ: 'JWT' }, payloadOf(options))
   const token = `${input}.${toBase64url(key.sign(Buffer.from(input, 'latin1')))}`

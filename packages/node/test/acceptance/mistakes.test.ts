@@ -21,7 +21,7 @@ it('names unknown options wherever options are taken, once', async () => {
     const { streams, collections, groups } = await node({
       logger,
       discovery: { annouceInterval: 1_000, dht: { bootstrap: [], server: true } },
-      streams: { backOff: {} },
+      streams: { backof: {} },
       groups: { timeout: 1 },
     } as object)
     const Ticks = defineStream('ticks', undefined, { lagging: 'wait', consumer: { onlineWhen: { minimum: 2 } } } as object)
@@ -30,7 +30,7 @@ it('names unknown options wherever options are taken, once', async () => {
     const Prices = definePriorityQueue(
       'prices',
       { version: 2 } as object,
-      { capacity: 3, secretKey: 'x', consensus: { electionTimeOut: 100 } } as object,
+      { capacity: 3, secretKey: 'x', consensus: { electionTimout: 100 } } as object,
     )
     await collections.writer(Prices, { store: 1 } as object).close()
     const group = groups.join({ key: groupKey('x'), consensus: 'fast', retention: { entry: 1 } } as never)
@@ -40,7 +40,7 @@ it('names unknown options wherever options are taken, once', async () => {
     expect(warnings.map((line) => line.replace(', which is ignored', ''))).toEqual([
       'discovery has no option "annouceInterval"; did you mean announceInterval?',
       'discovery.dht has no option "server"; did you mean serve?',
-      'streams has no option "backOff"; did you mean backoff?',
+      'streams has no option "backof"; did you mean backoff?',
       'groups has no option "timeout"; did you mean handshakeTimeout?',
       'defineStream has no option "lagging"; lagging is an option of streams.produce',
       'onlineWhen has no option "minimum"; did you mean minimumOf?',
@@ -49,7 +49,7 @@ it('names unknown options wherever options are taken, once', async () => {
       'an object of types has no option "version"; write it in the third argument: (name, {}, { version: … })',
       'the definition of a collection has no option "secretKey"; did you mean secret?',
       'collections.writer and collections.reader has no option "store"; did you mean storage?',
-      'consensus has no option "electionTimeOut"; did you mean electionTimeout?',
+      'consensus has no option "electionTimout"; did you mean electionTimeout?',
       'retention has no option "entry"; valid options: entries, bytes, resubmitBytes',
       `group ${group.id.slice(0, 10)}: a wait has no option "timeout"; write signal: AbortSignal.timeout(ms)`,
       `group ${group.id.slice(0, 10)}: a call to a group has no option "consistent"; did you mean consistency?`,
