@@ -49,6 +49,7 @@ async function startThree(stack, path, args, variables = {}) {
     ...variables,
     PORT: `${ports[n]}`,
     MOSAIK_REPLICAS: '3',
+    MOSAIK_IN_MEMORY: 'true',
     MOSAIK_BOOTSTRAP: `127.0.0.1:${first}`,
     MOSAIK_LISTEN: `127.0.0.1:${n === 0 ? first : 0}`,
   })
@@ -256,7 +257,7 @@ describe('Nitro 2', () => {
     expect(['built', '.output/public/about'].map((path) => existsSync(join(project.path, path)))).toEqual([false, true])
     await using stack = new AsyncDisposableStack()
     const [first, ...ports] = await freePorts(3)
-    const env = { HOST: '127.0.0.1', MOSAIK_REPLICAS: '2', MOSAIK_BOOTSTRAP: `127.0.0.1:${first}` }
+    const env = { HOST: '127.0.0.1', MOSAIK_REPLICAS: '2', MOSAIK_IN_MEMORY: 'true', MOSAIK_BOOTSTRAP: `127.0.0.1:${first}` }
     const servers = ports.map((port, n) => {
       const own = { ...env, PORT: `${port}`, MOSAIK_LISTEN: `127.0.0.1:${n === 0 ? first : 0}` }
       return stack.use(startWebProcess(project.path, ['.output/server/index.mjs'], own))

@@ -75,6 +75,7 @@ it('the manifests for SQLite fit their image and each other', () => {
 it('Compose gives each role the network of the replicas', () => {
   const { shop, web, worker, 'send-mail': script } = parse(read('compose.yaml'), { merge: true }).services
   for (const { environment } of [shop, web, worker, script]) expect(environment.MOSAIK_BOOTSTRAP).toBe('shop:4001')
+  expect(shop.environment.MOSAIK_IN_MEMORY).toBe('true')
   expect([shop, web].map(({ environment }) => [environment.MOSAIK_REPLICAS, environment.MOSAIK_CLIENT])).toEqual([
     ['3', undefined],
     [undefined, 'true'],

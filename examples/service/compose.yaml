@@ -19,6 +19,7 @@ services:
     environment:
       <<: *variables
       MOSAIK_REPLICAS: '3'
+      MOSAIK_IN_MEMORY: 'true'
   web:
     <<: *container
     deploy: { replicas: 2 }

@@ -69,3 +69,13 @@ it('refuses an empty MOSAIK_DATA_DIR', { timeout: 60_000 * TIME_FACTOR }, () => 
   const { status, stderr } = spawnSync(process.execPath, argv, { env: { ...process.env, ...own }, timeout: 20_000 * TIME_FACTOR })
   expect([status, `${stderr}`]).toEqual([2, expect.stringContaining('MOSAIK_DATA_DIR is empty')])
 })
+
+it.each([
+  ['shop', { MOSAIK_BOOTSTRAP: '127.0.0.1:1', MOSAIK_REPLICAS: '3' }, 'where to keep the data'],
+  ['--sql 0 --group-secret key', { MOSAIK_PEERS: '127.0.0.1:1', MOSAIK_IN_MEMORY: 'true' }, 'how many replicas there are'],
+])('serve %s refuses to start with only %j', { timeout: 60_000 * TIME_FACTOR }, (words, given, unknown) => {
+  const own = { MOSAIK_NETWORK_ID: randomId(), MOSAIK_LISTEN: '127.0.0.1:0', MOSAIK_ZERO_CONFIG: 'off', MOSAIK_SQL_TOKEN: randomId() }
+  const argv = ['--conditions=@mosaik/source', fileURLToPath(new URL('../src/main.ts', import.meta.url)), 'serve', ...words.split(' ')]
+  const { status, stderr } = spawnSync(process.execPath, argv, { env: { ...process.env, ...own, ...given }, timeout: 20_000 * TIME_FACTOR })
+  expect([status, `${stderr}`]).toEqual([2, expect.stringMatching(`does not know ${unknown}\\. .*MOSAIK_CLIENT`)])
+})

@@ -45,6 +45,7 @@ spec:
           env:
             - { name: MOSAIK_BOOTSTRAP, value: 'shop-peers:4001' }
             - { name: MOSAIK_REPLICAS, value: '3' }
+            - { name: MOSAIK_IN_MEMORY, value: 'true' }
             - name: MOSAIK_ZONE # Kubernetes 1.35 and later copy this label from the machine to the pod
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }

@@ -57,7 +57,7 @@ export interface Run<Own extends object = object> {
   /**
    * Starts a node, serves its metrics, and emits the event `started`. The node is closed when `main` has finished.
    *
-   * The node's options come from the flags, and its `dataDir` from the environment variable `MOSAIK_DATA_DIR`.
+   * The node's options come from the flags, and its `dataDir` from the variable `MOSAIK_DATA_DIR` or `MOSAIK_IN_MEMORY`.
    * `overrides` take precedence over the flags. For example, `overrides.networkId` replaces `--network-id`.
    *
    * A command that sets `isLocal` starts no node, and must not call this method.
@@ -92,15 +92,16 @@ export async function runProgram<Own extends object = object>(
     process.exitCode = error.exitCode === 0 ? DONE : BAD_ARGUMENTS
     return
   }
-  await runCommand(program.name, parsed, storageOf(env['MOSAIK_DATA_DIR']))
+  await runCommand(program.name, parsed, { ...storageOf(env), isDeployed: parsed.isDeployed })
 }
 
-/** An empty value is left to `createNetwork`, which refuses it only for a replica that has not decided on its storage. */
-function storageOf(directory: string | undefined): NetworkOptions {
-  return directory === '' ? { env: { MOSAIK_DATA_DIR: '' } } : { dataDir: directory ?? false }
+/** Without a directory, the variables are left to `createNetwork`, which refuses an empty one only for a replica that has not decided on its storage. */
+function storageOf({ MOSAIK_DATA_DIR, MOSAIK_IN_MEMORY }: EnvironmentVariables): NetworkOptions {
+  if (MOSAIK_DATA_DIR) return { dataDir: MOSAIK_DATA_DIR }
+  return (MOSAIK_DATA_DIR ?? MOSAIK_IN_MEMORY) === undefined ? {} : { env: { MOSAIK_DATA_DIR, MOSAIK_IN_MEMORY } }
 }
 
-async function runCommand(name: string, { line, options }: Parsed<ProgramCommand<never>>, storage: NetworkOptions): Promise<void> {
+async function runCommand(name: string, { line, options }: Parsed<ProgramCommand<never>>, ofEnvironment: NetworkOptions): Promise<void> {
   const shutdown = watchForShutdown()
   const { signal } = shutdown
   const [output, logger] = [createOutput(options, shutdown.write), createLog(options)]
@@ -116,7 +117,7 @@ async function runCommand(name: string, { line, options }: Parsed<ProgramCommand
 
   const connect: Run['connect'] = async ({ networkId = options.networkId, ...overrides } = {}) => {
     const connection = await openConnection({ ...roleLabel(name, line), ...options, networkId }, logger, signal, {
-      ...storage,
+      ...ofEnvironment,
       ...overrides,
     })
     connections.push(connection)

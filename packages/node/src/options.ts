@@ -1,5 +1,5 @@
 import type { Duration } from '@mosaik/core'
-import { check, optionNames, type OptionNames } from '@mosaik/core/internal'
+import { check, optionNames, type OptionNames, refuseSpellings } from '@mosaik/core/internal'
 import type { DiscoveryOptions } from '@mosaik/discovery'
 import type { InspectorOptions } from '@mosaik/inspect'
 import type { GroupsOptions, ReplicaOptions } from '@mosaik/raft'
@@ -36,10 +36,12 @@ export const NETWORK: OptionNames = optionNames<NetworkOptions>('createNetwork',
   logger: true,
   metrics: true,
   signal: true,
+  isDeployed: 'hidden',
 })
 
-export function closeTimeout(timeout: Duration | undefined): number | undefined {
-  return check.duration('timeout', timeout, { min: 0, max: MAX_CLOSE_TIMEOUT, default: undefined })
+export function closeTimeout(options: { readonly timeout?: Duration } | undefined): number | undefined {
+  refuseSpellings('network.close', options, ['timeout'])
+  return check.duration('timeout', options?.timeout, { min: 0, max: MAX_CLOSE_TIMEOUT, default: undefined })
 }
 
 /** Returns the network's `groups` options, completed from its own {@link ReplicaOptions}, `client` and `zone`. */

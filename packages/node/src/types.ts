@@ -69,9 +69,12 @@ export interface NetworkOptions {
    */
   dataDir?: string | false
   /**
-   * Reads `MOSAIK_BOOTSTRAP`, `MOSAIK_LISTEN`, `MOSAIK_ANNOUNCE`, `MOSAIK_REPLICAS`, `MOSAIK_DATA_DIR`,
+   * Reads `MOSAIK_BOOTSTRAP`, `MOSAIK_LISTEN`, `MOSAIK_ANNOUNCE`, `MOSAIK_REPLICAS`, `MOSAIK_DATA_DIR`, `MOSAIK_IN_MEMORY`,
    * `MOSAIK_NETWORK_SECRET` and `MOSAIK_PREVIOUS_NETWORK_SECRET` from `process.env`, or from the given object. Options
    * in the code take precedence, except that bootstrap addresses from both are combined.
+   *
+   * A node that gets its peers this way becomes a replica of a database only with `replicas` or `quorum`, and with either a
+   * directory or `dataDir: false`, which `MOSAIK_IN_MEMORY=true` sets.
    */
   env?: boolean | Environment
   /**
@@ -174,6 +177,8 @@ export interface NetworkOptions {
   metrics?: Metrics
   /** Aborts the startup. It has no effect afterwards; call `close` to stop the node. */
   signal?: AbortSignal
+  /** @internal Whether the program has read its peers from the environment by itself, as `runProgram` does. */
+  isDeployed?: boolean
 }
 
 /** One node of a network, with its identity, discovery, streams, functions, groups and collections. */
@@ -196,7 +201,8 @@ export interface Network extends AsyncDisposable {
   readonly collections: Collections
   /**
    * Joins a database: any number of collections on one log. Returns at once, and returns the same object for the same
-   * name until that is closed. Later calls may omit options, but not change them. Throws `ERR_INVALID_OPTION` or `ERR_CLOSED`.
+   * name until that is closed. Later calls may omit options, but not change them. Throws `ERR_CLOSED`, or `ERR_INVALID_OPTION`, also if
+   * the node would become a replica without the settings that {@link NetworkOptions.env} asks for.
    */
   database(name: string, options?: DatabaseOptions): Database
   /** The node's metrics registry: the one passed in the option `metrics`, or else one that the node has created. */

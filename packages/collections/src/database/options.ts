@@ -45,6 +45,7 @@ export function joinOptionsOf(name: string, options: DatabaseOptions): JoinOptio
     storeName: name,
     kind: 'database',
     noun: 'database',
+    isDatabase: true,
     resubmit: true,
     timingInId: false,
     inFlightUntil: 'applied',
