@@ -91,7 +91,7 @@ describe('the only writer', () => {
 
 describe('a sole member with a log on disk', () => {
   it('knows the ancestors of its lineage after a restart', { tags: ['slow'] }, async () => {
-    await using world = new CollectionWorld('ancestors')
+    await using world = new CollectionWorld('ancestors', { quorum: 1 }) // otherwise the only disk would vote alone
     const disk = world.sim.disk('disk')
     const storage = (): LogStore => fileLog('/log', { disk: disk.mount({ clock: world.sim.clock }) })
     const kept = await world.node()
