@@ -19,8 +19,10 @@ it(
     await nodes[2].ready()
     await sleep(5_000) // nothing has asked whether the other two are ready
 
-    const [group] = nodes.map(books('second'))
+    const [group] = nodes.slice(0, 2).map(books('second'))
     const call = group.execute('paid').catch((error) => error)
+    await sleep(1_000)
+    books('second')(nodes[2])
     await sleep(1_000)
     expect(await within(40_000, () => nodes.some(({ isReady }) => !isReady))).toBe(false)
     await Promise.all(nodes.map((node) => node.ready()))
@@ -50,7 +52,7 @@ it(
 
 it(
   'ready() waits for a tenant that already runs on another node',
-  story(async ({ start, stop }) => {
+  story(async ({ world, start, stop }) => {
     const before = await start([], { volume: 'a' })
     await books('first')(before).execute('paid')
     await stop(before)
@@ -58,6 +60,7 @@ it(
     await books('second')(other).execute('paid')
     const node = await start([other], { volume: 'a' })
     await node.ready()
+    world.shapePath(node, other, { latency: 200 })
     const group = books('second')(node)
     await node.ready()
     expect((await group.query(null, { consistency: 'weak' })).result).toEqual(['paid'])
