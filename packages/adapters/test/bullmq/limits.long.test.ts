@@ -181,7 +181,7 @@ it(
   onService({ replicas: 1 }, async ({ nodes: [node], logged }) => {
     for (const wrong of [undefined, node, node.collections]) expect(() => bullmqBackend(wrong)).toThrow('needs network.database(name)')
     expect(() => bullmqBackend(node.database('app'), { maxBytes: -1 })).toThrow('maxBytes')
-    bullmqBackend(node.database('app'), { timeOut: 5 })
+    bullmqBackend(node.database('app'), { timout: 5 })
     expect(logged.join()).toContain('did you mean timeout?')
     const backend = bullmqBackend(Promise.reject(new Error('no port')))('mail', { connection: {} }, { withBlockingConnection: true })
     await expect(backend.getCounts(['wait'])).rejects.toThrow('no port')
