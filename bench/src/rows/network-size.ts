@@ -92,7 +92,7 @@ async function change(network: MeteredNetwork): Promise<void> {
 
 async function crash(network: MeteredNetwork): Promise<void> {
   const victim = network.nodes.pop() as Network
-  network.world.crash(victim)
+  network.world.vanish(victim)
   await network.until(({ discovery }) => discovery.catalog.value.get(victim.local.id)?.unreachableSince !== undefined)
 }
 

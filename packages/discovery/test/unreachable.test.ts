@@ -63,7 +63,7 @@ describe('a process that is killed', () => {
       const nodes = await network(world, 3 + (prng.uint32() % 12))
       const [victim] = nodes.splice(1 + (prng.uint32() % (nodes.length - 1)), 1) as [Node]
       const killedAt = world.clock.now()
-      world.crash(victim.endpoint)
+      world.vanish(victim.endpoint)
       await world.run(allShow(nodes, victim.id, true), { within: SHOWN_MS })
       for (const { discovery } of nodes) {
         const since = discovery.catalog.value.get(victim.id)?.unreachableSince as number

@@ -113,7 +113,7 @@ export class Deployment {
 
   kill(pod: Pod): void {
     this.pods.delete(pod)
-    this.world.crash(pod.endpoint)
+    this.world.vanish(pod.endpoint)
     pod.volume?.killAll()
   }
 

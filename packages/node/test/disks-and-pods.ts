@@ -65,7 +65,7 @@ export class DisksAndPods<Handles> implements AsyncDisposable {
     const { world } = this
     if (how === 'close') await world.run(Promise.all(names.map((name) => this.node(name).close())))
     for (const name of names) {
-      world.crash(this.node(name))
+      world.vanish(this.node(name))
       this.#running.delete(name)
       if (how === 'power cut') world.disk(name).cutPower()
       else world.disk(name).killAll()

@@ -91,6 +91,17 @@ export function isOfStarts(seed: string): boolean {
   return Number(seed) >= FIRST_START_SEED && (Number(seed) - FIRST_START_SEED) % 500 < 100
 }
 
+/** The first seed whose kills can be heard. Tests and mutations have recorded lower ones, in which each machine vanishes. */
+const FIRST_HEARD_KILL_SEED = 40_001
+
+/**
+ * Whether the machine of a killed process closes its connections and refuses its port, in a seed of `groups`, `collections`,
+ * `operations` or `releases`. That holds in two of three seeds.
+ */
+export function hearsKills(seed: string): boolean {
+  return Number(seed) >= FIRST_HEARD_KILL_SEED && Number(seed) % 3 !== 0
+}
+
 /** Opens a collection for writing. In a database, `copy: false` gives a handle whose synchronous reads throw. */
 export type Opener = <W>(definition: Definition<unknown, W>, options?: { readonly copy: boolean }) => W
 

@@ -159,7 +159,7 @@ export const SIMULATED: Readonly<Record<string, Case>> = {
 
   async 'group show'(scene, world) {
     const [, , eve] = await voters(scene, world)
-    world.crash(eve.network)
+    world.vanish(eve.network)
     await sleep(world.clock, 10_000)
     const advice = expect.arrayContaining([expect.stringContaining('Start eve again')])
     expect(await scene.mosaik('group stock')).toMatchObject([{ health: 'at-risk', mayLose: 0, voters: { up: 2 }, advice }])
@@ -172,7 +172,7 @@ export const SIMULATED: Readonly<Record<string, Case>> = {
   },
   async 'group recover'(scene, world) {
     const [ann, bob, eve] = await voters(scene, world)
-    for (const { network } of [ann, bob]) world.crash(network)
+    for (const { network } of [ann, bob]) world.vanish(network)
     await expect(eve.stock.insert('nuts', 2, { timeout: '30s' })).rejects.toThrow('no recovery')
     expect(await scene.mosaik('group stock recover')).toMatchObject([{ leader: eve.network.local.id }])
     await eve.stock.insert('nuts', 3)
@@ -217,7 +217,7 @@ export const SIMULATED: Readonly<Record<string, Case>> = {
   async doctor(scene, world) {
     const [ann, bob] = await voters(scene, world)
     await scene.mosaik('doctor')
-    for (const { network } of [ann, bob]) world.crash(network)
+    for (const { network } of [ann, bob]) world.vanish(network)
     await sleep(world.clock, 10_000)
     const findings: unknown[] = []
     await expect(scene.mosaik('doctor', { onValue: (each) => void findings.push(each) })).rejects.toMatchObject({ code: 'ERR_UNHEALTHY' })

@@ -116,7 +116,7 @@ export class Service {
   }
 
   kill(label: string): void {
-    this.world.crash(this.#take(label))
+    this.world.vanish(this.#take(label))
     this.world.disk(label).killAll()
   }
 

@@ -96,7 +96,7 @@ it(
     await queue.add('first', 'large data')
     void programOn(leader)
       .map.when.updated()
-      .then(() => world.crash(leader))
+      .then(() => world.vanish(leader))
     const began = world.now
     const [added, taken, count] = await Promise.all([queue.add('second', {}), worker.getNextJob('token'), queue.getCompletedCount()])
     expect([added.id, taken.data, count, world.now - began > 20]).toEqual(['2', 'large data', 0, true])

@@ -53,7 +53,7 @@ export class CollectionWorld implements AsyncDisposable {
 
   /** Kills a node without a goodbye. */
   crash(node: Node): void {
-    this.sim.crash(node.endpoint)
+    this.sim.vanish(node.endpoint)
     this.nodes.splice(this.nodes.indexOf(node), 1)
   }
 

@@ -125,7 +125,40 @@ describe('faults', () => {
       await expect(a.connect(addressOf(c))).rejects.toMatchObject({ code: 'ERR_UNREACHABLE' })
     }))
 
-  it('a crash is noticed within 3 to 4 s, and the dead process does nothing more', () =>
+  it('the machine of a killed process closes its connections after their data, and refuses its port until a restart', () =>
+    within({ latency: 10 }, async (world) => {
+      const [a, b] = await pairOf(world)
+      const [near, far] = await streamBetween(a, b)
+      const reader = record(near)
+      record(far)
+      far.send(new Uint8Array(10))
+      await world.run(1)
+      const began = world.now
+      world.crash(b)
+      await reader.until((seen) => seen.closed !== undefined)
+      expect([reader.received, a.seemsKilled(b.id)]).toEqual([10, true])
+      await expect(a.connect(addressOf(b))).rejects.toThrow('refuses the port')
+      expect(world.now - began).toBeLessThan(50)
+      await a.connect(addressOf(await world.restart(b)))
+      expect(a.seemsKilled(b.id)).toBe(false)
+    }))
+
+  it.each([
+    ['has vanished', (world, b) => world.vanish(b)],
+    ['is cut off', (world, b) => (world.partition(b), world.crash(b))],
+  ])('a machine that %s neither closes nor refuses', (_, end) =>
+    within({}, async (world) => {
+      const [a, b] = await pairOf(world)
+      await a.connect(addressOf(b))
+      end(world, b)
+      await a.connections.until((peers) => peers.size === 0)
+      expect(a.seemsKilled(b.id)).toBe(false)
+      await expect(a.connect(addressOf(b))).rejects.toThrow('nobody answered')
+      expect(a.seemsKilled(b.id)).toBe(false)
+    }),
+  )
+
+  it('a machine that vanishes is noticed within 3 to 4 s, and the dead process does nothing more', () =>
     within({}, async (world) => {
       const [a, b] = await pairOf(world)
       const [near, far] = await streamBetween(a, b)
@@ -137,7 +170,7 @@ describe('faults', () => {
       }
       tick()
       const began = world.now
-      world.crash(b)
+      world.vanish(b)
       near.send(new Uint8Array(10))
       await writer.until((seen) => seen.closed !== undefined)
       expect(world.now - began).toBeGreaterThan(3000)

@@ -25,7 +25,7 @@ async function start(options = {}) {
       await cluster.pass('1s')
     },
     ready: (members) => cluster.until(() => members.every(isReady), 'readiness', '2m'),
-    crash: (members) => members.forEach((member) => cluster.crash(member)),
+    crash: (members) => members.forEach((member) => (cluster.world.vanish(member.endpoint), cluster.crash(member))),
     async restart(members, own) {
       for (const member of members) await cluster.restart(member, own)
     },

@@ -120,7 +120,7 @@ export class ServiceProcess implements CallParty {
     this.#run.count('kills')
     this.state = 'killed'
     this.#run.oracle.onKill(this)
-    this.#run.world.crash(this.endpoint)
+    this.#run.world.vanish(this.endpoint)
   }
 
   /**

@@ -219,7 +219,7 @@ async function script(stage: Stage): Promise<void> {
   await load.storeAll(anyOf(stage, service.running), 1.4 * MEBIBYTE)
   const process = await service.startScript()
   await load.removeAll(process, 'remove')
-  run.world.crash(process.endpoint)
+  run.world.vanish(process.endpoint)
   const snapshotBytes = (disk: SimDisk): number =>
     disk.paths().reduce((sum, path) => sum + (path.endsWith('.snap') ? disk.read(path).length : 0), 0)
   const keeper = (): string | undefined => service.replicas.find(({ name }) => snapshotBytes(run.world.disk(name)) > MEBIBYTE / 2)?.name

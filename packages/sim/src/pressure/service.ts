@@ -97,7 +97,7 @@ export class PressureService {
     if (replica.process === undefined) return
     this.#run.log(`${replica.name} is killed`)
     this.#run.count('restarts')
-    this.#run.world.crash(replica.process.endpoint)
+    this.#run.world.vanish(replica.process.endpoint)
     this.#run.world.disk(replica.name).killAll()
     replica.process = undefined
   }

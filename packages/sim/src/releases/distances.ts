@@ -118,7 +118,7 @@ class DistancesRun extends RuledRun<keyof typeof RULES, never> {
     if (this.#sites.length < 3) return
     if (this.plan.isBusy) await this.#write(30)
     this.log('the leader vanishes')
-    this.world.crash(leader.network)
+    this.world.vanish(leader.network)
     this.#sites = this.#sites.filter((site) => site !== leader)
     const began = this.now
     await this.#write(1)

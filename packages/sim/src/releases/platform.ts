@@ -1,7 +1,7 @@
 import type { Endpoint } from '@mosaik/core'
 import { defineMap, fileLog, healthFetchHandler, networkOn, secretKey, type MapWriter, type Network } from '@mosaik/node'
 import { CopyOracle } from '../copies.ts'
-import { openerOf, usesDatabase } from '../form.ts'
+import { hearsKills, openerOf, usesDatabase } from '../form.ts'
 import { printingLogger } from '../operations/cluster.ts'
 import type { ServiceRelease } from './plan.ts'
 import type { ReleasesRun } from './run.ts'
@@ -156,7 +156,8 @@ export class PodPlatform {
   kill(pod: Pod): void {
     if (pod.process === undefined) return
     this.#run.log(`${pod.name} ${pod.process.isClosing ? 'exits' : 'is killed'}`)
-    this.#run.world.crash(pod.process.endpoint)
+    if (hearsKills(this.#run.plan.seed)) this.#run.world.crash(pod.process.endpoint)
+    else this.#run.world.vanish(pod.process.endpoint)
     this.#run.world.disk(pod.volume.name).killAll()
     pod.process = undefined
   }

@@ -108,7 +108,7 @@ class RestartsRun extends RuledRun<keyof typeof RULES, (typeof RESTART_COUNTS)[n
     for (const replica of replicas) replica.isRunning = false
     if (ending === 'close') await Promise.all(replicas.map(({ network }) => network.close()))
     for (const { name, network } of replicas) {
-      if (ending === 'power') this.world.crash(network)
+      if (ending === 'power') this.world.vanish(network)
       this.world.disk(name).cutPower()
     }
   }

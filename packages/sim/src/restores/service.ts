@@ -57,7 +57,7 @@ export class RestoredService {
     this.#run.log(`stop ${name}: ${how}`)
     if (how === 'close') await network.close()
     this.running.delete(name)
-    world.crash(network)
+    world.vanish(network)
     if (how === 'power cut') world.disk(name).cutPower()
     else world.disk(name).killAll()
   }

@@ -48,7 +48,7 @@ export class SqlService {
   cutPower(name: string): void {
     const { world } = this.#run
     this.#run.log(`cut the power of ${name}`)
-    world.crash((this.running.get(name) as SqlNode).network)
+    world.vanish((this.running.get(name) as SqlNode).network)
     world.disk(name).cutPower()
     this.running.delete(name)
   }

@@ -43,7 +43,7 @@ function podsOf(seed: number, options: Partial<SqlOptions>) {
     return pods
   }
   function kill(pod: Pod): void {
-    world.crash(pod.network)
+    world.vanish(pod.network)
     world.disk(pod.name).cutPower()
   }
   async function restart(pod: Pod): Promise<void> {

@@ -118,6 +118,7 @@ export class DialAttempt {
         () => acceptor.isOpen && this.#message('answer', acceptor, this.#from, () => this.#onAnswer(acceptor)),
       )
     }
+    this.#medium.knock(this.#from.host, this.#address, () => this.fail('ERR_UNREACHABLE', `the host at ${this.#address} refuses the port`))
     this.#later(RETRY_MS, () => this.#hello())
   }
 

@@ -5,6 +5,8 @@ import { digestBytes, type RunningTrace } from './trace.ts'
 
 /** Sizes of a QUIC version probe and of its response, bytes. */
 const [PROBE_BYTES, RESPONSE_BYTES] = [1200, 48]
+/** Size of a request for a connection, and of its refusal, bytes. */
+const KNOCK_BYTES = 60
 
 /**
  * The state that all endpoints of a simulation share: virtual time, the network, the event trace and the idle timeout.
@@ -13,6 +15,8 @@ export class Medium {
   readonly timeline: Timeline
   readonly network: SimNetwork
   readonly trace: RunningTrace
+  /** The killed processes whose machines still run, by address. Such a machine refuses the port until a new process listens there. */
+  readonly closedPorts: Map<string, SimHost> = new Map()
   readonly #idleMs: number
 
   constructor(timeline: Timeline, network: SimNetwork, trace: RunningTrace, idleMs: number) {
@@ -45,6 +49,18 @@ export class Medium {
       trace.note({ time: timeline.now, kind: 'probe', from: from.label, to: to.label, size: PROBE_BYTES, digest: 0 })
       if (to.state === 'dead' || network.isBlocked(to, from)) return
       timeline.at(network.arrival(to, from, RESPONSE_BYTES, timeline.now), from, 'probe-response', onResponse)
+    })
+  }
+
+  /** Asks for a connection to an address, and calls `onRefused` a round trip later if the port there is closed. */
+  knock(from: SimHost, address: string, onRefused: () => void): void {
+    const { network, timeline, trace, closedPorts } = this
+    const to = closedPorts.get(address)
+    if (to === undefined || network.isBlocked(from, to)) return
+    timeline.at(network.arrival(from, to, KNOCK_BYTES, timeline.now), undefined, 'knock', () => {
+      trace.note({ time: timeline.now, kind: 'knock', from: from.label, to: to.label, size: KNOCK_BYTES, digest: 0 })
+      if (!closedPorts.has(address) || network.isBlocked(to, from)) return
+      timeline.at(network.arrival(to, from, KNOCK_BYTES, timeline.now), from, 'port-refused', onRefused)
     })
   }
 

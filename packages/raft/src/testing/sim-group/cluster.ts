@@ -129,6 +129,7 @@ export class SimulatedGroup<M extends AnySimMachine> implements SimGroup<M> {
   }
 
   cutPower(member: SimMember<M>): void {
+    this.world.vanish(this.#own(member).endpoint)
     this.crash(member)
     member.disk.cutPower()
   }

@@ -159,11 +159,11 @@ export interface SimGroup<M extends AnySimMachine> extends AsyncDisposable {
    */
   leave(member: SimMember<M>): Promise<void>
   /**
-   * Kills a member as `SIGKILL` would: no peer is notified, and its calls never settle. Its disk keeps everything that
-   * it wrote.
+   * Kills a member as `SIGKILL` would: its machine closes its connections, and its calls never settle. Its disk keeps
+   * everything that it wrote.
    */
   crash(member: SimMember<M>): void
-  /** Crashes a member and cuts its power, so its disk keeps only some of the writes that were not synced. */
+  /** Crashes a member and cuts its power, so its peers hear nothing, and its disk keeps only some of the writes that were not synced. */
   cutPower(member: SimMember<M>): void
   /**
    * Restarts a member with the same key and disk, and a new state machine. A member that is still running or paused is

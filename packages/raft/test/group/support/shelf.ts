@@ -145,7 +145,7 @@ export class ShelfWorld implements AsyncDisposable {
   }
 
   crash(node: ShelfNode): void {
-    this.sim.crash(node.endpoint)
+    this.sim.vanish(node.endpoint)
     this.nodes.splice(this.nodes.indexOf(node), 1)
   }
 

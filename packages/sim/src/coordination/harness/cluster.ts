@@ -152,7 +152,7 @@ export class CoordinationCluster {
     Object.assign(member, { state: 'killed', stoppedAt: run.now, endedAt: run.now })
     const hasMajority = this.#hasMajority()
     run.interruptions.fault(NOTICED_MS, { isLeaderless: isLeader || !hasMajority, hasLostMemory: run.plan.storage === 'memory' })
-    run.world.crash(member.endpoint)
+    run.world.vanish(member.endpoint)
     const disk = run.world.disk(`n${this.members.indexOf(member)}`)
     if (cutsPower) disk.cutPower()
     else disk.killAll()

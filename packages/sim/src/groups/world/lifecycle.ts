@@ -1,6 +1,7 @@
 import { createDiscovery } from '@mosaik/discovery'
 import { fileLog, type GroupEvent, type LogStore } from '@mosaik/raft'
 import type { Draw } from '../../draw.ts'
+import { hearsKills } from '../../form.ts'
 import { MemberProcess, type MemberMachine, type MemberRun, type MembersSim, elapse } from './members-sim.ts'
 
 const NETWORK = 'sim-groups'
@@ -102,8 +103,11 @@ export function crashMember(sim: MembersSim, proc: MemberProcess, power: boolean
   sim.log(`${power ? 'power cut at' : 'crash of'} ${proc.name}`)
   proc.end('crashed', sim.now)
   // The kernel closes the connections of a killed process. After a power cut, peers get no such signal.
-  if (!power) for (const other of sim.open) sim.world.breakConnection(proc.endpoint, other.endpoint)
-  sim.world.crash(proc.endpoint)
+  if (!power && hearsKills(sim.plan.seed)) sim.world.crash(proc.endpoint)
+  else {
+    if (!power) for (const other of sim.open) sim.world.breakConnection(proc.endpoint, other.endpoint)
+    sim.world.vanish(proc.endpoint)
+  }
   if (proc.machine.plan.durable) {
     for (const { index } of sim.plan.groups) {
       const disk = sim.world.disk(diskOf(proc.machine, index))

@@ -27,7 +27,7 @@ export function crashNodeProcess(sim: NetworkSim, proc: NodeProcess): void {
   sim.log(`crash ${proc.name}`)
   proc.state = 'crashed'
   proc.endedAt = sim.now
-  sim.world.crash(proc.network)
+  sim.world.vanish(proc.network)
 }
 
 /** Makes a process leave gracefully, and resolves when it has left. */

@@ -30,14 +30,14 @@ export async function playSuccessions(sim: NetworkSim): Promise<void> {
   for (let i = 0; i < killed; i++) {
     const visitor = await start({ bootstrap })
     await elapseNetwork(sim, 3_000)
-    world.crash(visitor.discovery.endpoint)
+    world.vanish(visitor.discovery.endpoint)
   }
   await elapseNetwork(sim, draw.pick([10_000, EXPIRED_MS]))
 
   for (let round = 0; round < 3; round++) {
     const [address, server] = draw.pick([...servers])
     sim.log(`kill the bootstrap node at ${address}`)
-    world.crash(server.discovery.endpoint)
+    world.vanish(server.discovery.endpoint)
     await elapseNetwork(sim, draw.pick([0, 10_000, EXPIRED_MS]))
     servers.set(address, await start({ bootstrap: [] }, { address }))
     const newcomer = await start({ bootstrap: [address] })

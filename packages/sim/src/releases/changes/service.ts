@@ -84,7 +84,7 @@ export class LedgerService {
     this.#run.log(`${host.name} ${how}`)
     host.process = undefined
     if (how === 'closes') await network.close({ timeout: '3s' })
-    this.#run.world.crash(network)
+    this.#run.world.vanish(network)
     this.#run.world.disk(host.name).killAll()
   }
 

@@ -1,6 +1,6 @@
 import type { Endpoint } from '@mosaik/core'
 import { fileLog, networkOn, secretKey, type Network, defineMap, groupKey, type MapWriter } from '@mosaik/node'
-import { openerOf } from '../../form.ts'
+import { hearsKills, openerOf } from '../../form.ts'
 import { printingLogger } from '../../operations/cluster.ts'
 import { MIB, type FleetSlot, type FleetPlan } from './plan.ts'
 import type { FleetRun } from './run.ts'
@@ -100,7 +100,8 @@ export class Fleet {
     if (replica.process === undefined) return
     const { world } = this.#run
     this.#run.log(`${replica.name} ${how}`)
-    world.crash(replica.process.endpoint)
+    if (how === 'exits' && hearsKills(this.#run.plan.seed)) world.crash(replica.process.endpoint)
+    else world.vanish(replica.process.endpoint)
     if (how === 'exits') world.disk(replica.name).killAll()
     else world.disk(replica.name).cutPower()
     replica.process = undefined

@@ -102,7 +102,7 @@ class IssuersOperator {
 
   #restart(victims: readonly TicketHolder[]): Promise<void> {
     for (const { name, network } of victims) {
-      this.#run.world.crash(network.discovery.endpoint)
+      this.#run.world.vanish(network.discovery.endpoint)
       this.#run.world.disk(name).killAll()
     }
     this.#holders = this.#holders.filter((holder) => !victims.includes(holder))

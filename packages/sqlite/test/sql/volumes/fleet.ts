@@ -77,7 +77,7 @@ export class Fleet {
   }
 
   kill(i: number): void {
-    this.world.crash((this.replicas[i] as Replica).network)
+    this.world.vanish((this.replicas[i] as Replica).network)
     this.world.disk(`replica ${i}`).killAll()
   }
 
