@@ -92,6 +92,12 @@ function podsIn(world: ReturnType<typeof simWorld>) {
     }
   }
 
+  /** Ends nodes together with their machines, so that their peers hear nothing. */
+  function vanish(...nodes: Network[]): void {
+    for (const node of nodes) world.vanish(node.discovery.endpoint)
+    kill(...nodes)
+  }
+
   async function stop(...nodes: Network[]): Promise<void> {
     const endpoints = nodes.map((node) => node.discovery.endpoint)
     await Promise.all(nodes.map((node) => node.close()))
@@ -108,5 +114,5 @@ function podsIn(world: ReturnType<typeof simWorld>) {
   const areReady = (nodes: readonly Network[], ms = 60_000) => within(ms, () => nodes.every(({ isReady }) => isReady))
   const cut = (side: readonly Network[], others: readonly Network[]) =>
     world.partition(...([side, others].map((nodes) => nodes.map((node) => node.discovery.endpoint)) as [never, never]))
-  return { world, warnings, sleep, start, add, kill, stop, within, areReady, cut }
+  return { world, warnings, sleep, start, add, kill, vanish, stop, within, areReady, cut }
 }

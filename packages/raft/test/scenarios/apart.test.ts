@@ -15,6 +15,7 @@ it('two lineages that cannot connect emit apart, and merge when a route opens', 
   const other = await world.node()
   world.sim.partition([one.endpoint], [other.endpoint])
   open()
+  await world.until(() => [one, other].every(({ group }) => group.leader !== undefined), 'both have started the group')
   await world.run(Promise.all([one.group.execute('one'), other.group.execute('other')]))
   expect(one.group.lineage).not.toBe(other.group.lineage)
   const isTold = (): boolean => apartFrom(one).includes(other.id) && apartFrom(other).includes(one.id)
