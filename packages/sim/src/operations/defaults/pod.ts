@@ -8,10 +8,12 @@ import {
   type MapWriter,
   MosaikError,
   type Network,
+  networkOn,
   secretKey,
 } from '@mosaik/node'
 import { openerOf } from '../../form.ts'
 import { printingLogger } from '../cluster.ts'
+import type { BootstrapNode } from './bootstrap-node.ts'
 import type { DefaultsRun } from './run.ts'
 
 const Orders = defineMap<string, true>('orders')
@@ -41,13 +43,22 @@ export class ServicePod {
   readonly #entries = new Set<string>()
   #writes = 0
 
-  static async start(run: DefaultsRun, name: string, peers: readonly ServicePod[], former: ServicePod | undefined): Promise<ServicePod> {
+  /** `contacts` is the bootstrap node, or else the pods whose addresses this one is given. */
+  static async start(
+    run: DefaultsRun,
+    name: string,
+    contacts: BootstrapNode | ServicePod[],
+    former: ServicePod | undefined,
+  ): Promise<ServicePod> {
     const volume = former?.volume ?? (run.plan.service.hasDisks ? `volume of ${name}` : undefined)
-    const network = await run.world.node('defaults', {
+    const endpoint = await run.world.endpoint('defaults', {
       logger: run.detail === undefined ? false : printingLogger(name, run.detail),
-      bootstrap: peers.flatMap((peer) => peer.network.local.addresses),
+      ...(volume !== undefined && { secretKey: secretKey(`${run.world.seed} ${volume}`) }),
+    })
+    if (!Array.isArray(contacts)) endpoint.resolve = contacts.resolve
+    const network = await networkOn(endpoint, {
+      discovery: { bootstrap: Array.isArray(contacts) ? contacts.flatMap((peer) => peer.network.local.addresses) : [contacts.target] },
       ...(volume !== undefined && {
-        secretKey: secretKey(`${run.world.seed} ${volume}`),
         groups: { storage: (id: string) => fileLog(`/data/${id}`, { disk: run.world.disk(volume).mount({ clock: run.world.clock }) }) },
       }),
     })
