@@ -48,6 +48,7 @@ export async function runScenario(cluster: DemoCluster, { count, rate, seed }: S
     cluster.leader !== undefined &&
     cluster.matchers.every(({ lastEvent }) => number(lastEvent('status'), 'voters') === 3) &&
     observer.lastEvent('status')['leader'] !== undefined
+  cluster.say('waiting for 3 matchers and an observer to start, find each other and elect a leader')
   cluster.say(`3 matchers and an observer are one group after ${await cluster.until('3 voters with a leader', isReady)} ms`)
   const all = count * traders.length
   const taken = (): number => Math.max(...cluster.matchers.map(({ lastEvent }) => number(lastEvent('status'), 'instructions')))
