@@ -5,6 +5,7 @@ import { ordersOf, story } from './pods.ts'
 
 const ADDRESS = '/ip4/10.0.0.1/udp/4000/quic-v1'
 const MOVED = '/ip4/10.0.0.2/udp/4000/quic-v1'
+const SYNC = '/mosaik/discovery/sync/1.0'
 const NAME = '/dns/bootstrap/udp/4000/quic-v1'
 
 describe('beside a bootstrap node that has restarted', () => {
@@ -64,7 +65,7 @@ describe('a first start', () => {
 
   it(
     'waits for distant members once a silent bootstrap node has named them',
-    story(async ({ world, add, start, sleep, cut, areReady }) => {
+    story(async ({ world, add, start, sleep, cut, within }) => {
       const near = await add(1, (node) => node.database('other'))
       const far = await add(1, ordersOf, {}, near.nodes)
       await far.handles[0].set('hat', 1)
@@ -74,8 +75,23 @@ describe('a first start', () => {
       const orders = ordersOf(node)
       await sleep(20_000)
       heal()
-      await areReady([node])
-      expect(orders.get('hat')).toBe(1)
+      await within(30_000, () => orders.group.lineage !== undefined)
+      expect(orders.group.lineage).toBe(far.handles[0].group.lineage)
+    }),
+  )
+
+  it(
+    'does not count a bootstrap node of which only its own entry has arrived',
+    story(async ({ start, areReady }) => {
+      const mute = await start()
+      const { endpoint } = mute.discovery
+      const open = endpoint.open.bind(endpoint)
+      endpoint.unhandle(SYNC)
+      endpoint.open = (to, protocol, options) => (protocol === SYNC ? Promise.reject(new Error('no sync')) : open(to, protocol, options))
+      const node = await start([mute])
+      ordersOf(node)
+      expect(await areReady([node], 40_000)).toBe(false)
+      expect(node.discovery.catalog.value.has(mute.local.id)).toBe(true)
     }),
   )
 

@@ -103,7 +103,20 @@ describe('the survivors of an unsized group', () => {
   )
 
   it(
-    'wait as a minority, and tell a newcomer of the kills',
+    'continue if only one of them has seen the kills',
+    story(async (pods) => {
+      const { nodes, handles } = await running(pods, 2)
+      const late = await pods.add(2, ledgerOf, {}, nodes)
+      await pods.sleep(15_000)
+      pods.cut(late.nodes.slice(1), nodes)
+      pods.kill(...nodes)
+      expect((await late.handles[1].query(null, { timeout: '1m' })).result).toEqual(['paid'])
+      expect(late.handles[1].lineage).not.toBe(handles[0].lineage)
+    }),
+  )
+
+  it(
+    'wait as a minority, until a newcomer makes them half',
     story(async (pods) => {
       const { nodes, handles } = await running(pods, 3)
       pods.kill(nodes[0], nodes[1])
