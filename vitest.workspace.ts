@@ -5,7 +5,7 @@ import { SlowestFirst } from './tools/test/sequencer.ts'
 import { slowestFiles } from './tools/test/slowest-files.ts'
 import { slowestUntagged } from './tools/test/slowest-untagged.ts'
 import { filesInForm, filesWithLatencyBounds, PROJECTS, sizedFiles, withSlowTests } from './tools/test/tiers.ts'
-import { TIME_FACTOR } from './tools/test/time.ts'
+import { sized, TIME_FACTOR } from './tools/test/time.ts'
 
 // Node loads the tests and the sources itself, as it does for programs. That is faster than Vite's module runner.
 const shared = {
@@ -15,7 +15,14 @@ const shared = {
   testTimeout: 30_000 * TIME_FACTOR,
   hookTimeout: 30_000 * TIME_FACTOR,
   expect: { poll: { timeout: 10_000 * TIME_FACTOR } },
-  tags: [{ name: 'slow', description: 'Runs in `pnpm test:slow` instead of `pnpm test`.' }],
+  tags: [
+    { name: 'slow', description: 'Runs in `pnpm test:slow` instead of `pnpm test`.' },
+    {
+      name: 'campaign',
+      description: 'Runs only at full size, because CI has another test for its kind of fault.',
+      skip: sized(true, false),
+    },
+  ],
 }
 
 const env = {
@@ -56,10 +63,10 @@ export default defineConfig({
         ssr: { resolve: { conditions: ['@mosaik/source'] } },
         test: { ...shared, name: 'isolated', include: selected(PROJECTS.isolated), experimental: {}, maxWorkers: '100%' },
       },
-      // Tests on real sockets spend much of their time waiting. More than two at a time could starve their heartbeats.
+      // Tests on real sockets spend much of their time waiting. Too many at a time could starve their heartbeats.
       project('smoke', selected(PROJECTS.smoke), 1, 2),
       project('demo', PROJECTS.demo, 1, 2),
-      project('system', PROJECTS.system, 2, 2, {
+      project('system', PROJECTS.system, 2, 3, {
         NODE_OPTIONS: `${env.NODE_OPTIONS} --import=${new URL('tools/dist/hook.js', import.meta.url).href}`,
       }),
       project('campaign', PROJECTS.campaign, 3, 1),

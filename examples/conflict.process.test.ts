@@ -88,8 +88,10 @@ it(
   200_000 * TIME_FACTOR,
 )
 
+// In CI, raft's scenarios/conflicts.test.ts restores two volumes, and the test above follows the manual's steps for a conflict.
 it(
   'the current replica waits beside two volumes from snapshots, and no order is lost',
+  { tags: ['campaign'], timeout: 200_000 * TIME_FACTOR },
   async () => {
     using room = mkdtempDisposableSync(join(tmpdir(), 'mosaik-'))
     const { path, start, mosaik, urlOf, order, kill, stop, rescue } = shopIn(room)
@@ -135,5 +137,4 @@ it(
     }
     await kill(eve, ...restored)
   },
-  200_000 * TIME_FACTOR,
 )

@@ -15,7 +15,7 @@ function expectUnnoticed(steps: Record<string, Figures>, ...names: string[]) {
 describeInLab("the service of 'examples/service/server.ts' loses no acknowledged write", () => {
   test.for(sized(['memory'], ['memory', 'disks']))('behind one DNS name, with %s', { timeout: TIMEOUT }, async (storage, context) => {
     const { steps } = await play(context, 'kubernetes.ts', storage)
-    expectUnnoticed(steps, 'start', 'rolling release', 'scale to five', 'scale to three', 'backup', 'after the restore')
+    expectUnnoticed(steps, 'start', 'rolling release', ...sized([], ['scale to five', 'scale to three']), 'backup', 'after the restore')
     // The web pods resend their calls through another replica.
     expect(steps['kill -9']!.failures).toEqual([])
     latencyBound(steps['kill -9']!.longestMs, 3_000 / TIME_FACTOR)

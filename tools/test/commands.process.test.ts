@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it, vi } from 'vitest'
-import { TIME_FACTOR } from './time.ts'
+import { sized, TIME_FACTOR } from './time.ts'
 import { COMMANDS } from './commands.ts'
 import type { Command } from './commands.ts'
 import { commandsOf, sessions } from './shell.ts'
@@ -37,6 +37,7 @@ const started: { readonly at: string; readonly all: readonly Typed[] }[] = []
 for (const block of sessions) {
   const all = commandsOf(block).flatMap(({ command, typed }) => {
     const how = COMMANDS.find((one) => command.split('\n').includes(one.command))
+    if (how?.inCampaign && sized(true, false)) return []
     return how === undefined || how.elsewhere !== undefined || (seen.has(how) && how.ends) ? [] : [{ how, typed }]
   })
   for (const { how } of all) seen.add(how)

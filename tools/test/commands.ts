@@ -16,6 +16,8 @@ export interface Command {
    * Text replacements in the command and in the script that it runs, because the page's numbers would take too long.
    */
   readonly smaller?: readonly (readonly [page: string, test: string])[]
+  /** Set if only the campaign runs the command, because CI runs another one of the same program. */
+  readonly inCampaign?: true
   /** Set if `commands.process.test.ts` skips the command: the test that runs it instead, or the reason. */
   readonly elsewhere?: string
 }
@@ -176,8 +178,14 @@ export const COMMANDS: readonly Command[] = [
     command: 'npx -y pnpm@12 tee verify quote.bin --online --expect mrtd=91eb…',
     elsewhere: 'apps/tee/test/tee.process.test.ts',
   },
-  { command: 'npx -y pnpm@12 sim --seeds 200', smaller: [['200', '2']], prints: /^2 seeds, 0 failed/m, ends: true },
-  { command: 'npx -y pnpm@12 sim --world network --seeds 200', smaller: [['200', '1']], prints: /^1 seeds?, 0 failed/m, ends: true },
+  { command: 'npx -y pnpm@12 sim --seeds 200', smaller: [['200', '2']], prints: /^2 seeds, 0 failed/m, ends: true, inCampaign: true },
+  {
+    command: 'npx -y pnpm@12 sim --world network --seeds 200',
+    smaller: [['200', '2']],
+    inCampaign: true,
+    prints: /^2 seeds, 0 failed/m,
+    ends: true,
+  },
   { command: 'npx -y pnpm@12 sim --seed 41 --verbose', prints: /^seed 41: /m, ends: true },
   {
     command: 'npx -y pnpm@12 sim:mutations',

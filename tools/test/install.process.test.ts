@@ -15,7 +15,6 @@ import {
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { itInCampaign } from './in-campaign.ts'
 import { sized, TIME_FACTOR } from './time.ts'
 import { createProjects } from '../projects.ts'
 import type { Project } from '../projects.ts'
@@ -59,12 +58,16 @@ it('the repository installs from git and from a packed archive, and runs example
 })
 
 // This test and that of a registry install everything once more, so only the campaign runs them.
-itInCampaign('an install from git without scripts fails as docs/installing.md quotes', { timeout: 300_000 * TIME_FACTOR }, async () => {
-  const project = projects.create('no-scripts')
-  await project.run('npm', 'install', '--allow-git=root', '--ignore-scripts', repository)
-  const { code } = blocks.find((block) => block.page === 'docs/installing.md' && block.code.includes('ERR_MODULE_NOT_FOUND'))
-  await expect(project.runFirst()).rejects.toThrow(code.trim().replaceAll('…', realpathSync(project.path)))
-})
+it(
+  'an install from git without scripts fails as docs/installing.md quotes',
+  { tags: ['campaign'], timeout: 300_000 * TIME_FACTOR },
+  async () => {
+    const project = projects.create('no-scripts')
+    await project.run('npm', 'install', '--allow-git=root', '--ignore-scripts', repository)
+    const { code } = blocks.find((block) => block.page === 'docs/installing.md' && block.code.includes('ERR_MODULE_NOT_FOUND'))
+    await expect(project.runFirst()).rejects.toThrow(code.trim().replaceAll('…', realpathSync(project.path)))
+  },
+)
 
 describe('one layer alone', () => {
   const STREAMS = ['core', 'discovery', 'libp2p', 'streams']
@@ -115,7 +118,7 @@ describe('one layer alone', () => {
     expect(await colleague.run('node', '--print', "require('@mosaik/streams').isUpdated + ''")).toBe('true\n')
   })
 
-  itInCampaign('npm publishes an archive only to a registry that is named, from which the layers install', {}, async () => {
+  it('npm publishes an archive only to a registry that is named, from which the layers install', { tags: ['campaign'] }, async () => {
     await using registry = await startRegistry()
     const publisher = projects.create('publisher')
     cpSync(join(project.path, 'vendor'), join(publisher.path, 'release'), { recursive: true })

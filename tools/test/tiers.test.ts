@@ -37,7 +37,9 @@ describe('the tiers', () => {
     expect(slow.filter((path) => !quick.includes(path) && !read(path).includes('@module-tag slow'))).toEqual([])
     // `pnpm test:slow` finds its files by their text, so a tag in another form would run nowhere.
     const sources = others(files('**/test/**/*.ts', 'examples/*.test.ts')).filter((path) => path !== 'tools/test/tiers.ts')
-    expect(matching(sources, /\btags:[^\n]*['"`]slow['"`]|@module-tag/).toSorted()).toEqual(withSlowTests(others(slow)).toSorted())
+    expect(matching(sources, /\btags:[^\n]*['"`]slow['"`]|@module-tag(?! campaign\b)/).toSorted()).toEqual(
+      withSlowTests(others(slow)).toSorted(),
+    )
   })
 
   it('keep sockets and processes out of the deterministic tests', () => {

@@ -19,9 +19,11 @@ export function filesWithLatencyBounds(): string[] {
   return tests.filter((path) => /^import .*\b(?:latencyBound|CHECKS_LATENCY)\b/m.test(read(path)))
 }
 
-/** Returns the test files that have a quick and a full size. The campaign runs them again at full size. */
+/** Returns the test files that have a quick and a full size, or a test with the tag `campaign`. The campaign runs them again at full size. */
 export function sizedFiles(): string[] {
-  return tests.filter((path) => /^import .*\b(?:sized|itInCampaign)\b/m.test(read(path)) || path.includes('/sim/test/seeds/'))
+  return tests.filter(
+    (path) => /^import .*\bsized\b|\btags: \['campaign'\]|@module-tag campaign\b/m.test(read(path)) || path.includes('/sim/test/seeds/'),
+  )
 }
 
 /** Returns those of the files that have a test with the tag `slow`. */

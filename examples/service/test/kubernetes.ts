@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { sized } from '../../../tools/test/time.ts'
 import { Cluster } from './cluster.ts'
 import type { Pod } from './cluster.ts'
 import { checkLogins, checkRateLimit, checkReports, checkServers, eventually, Load, send } from './load.ts'
@@ -102,8 +103,11 @@ try {
   await eventually(async () => checkReports(cluster.log.join('')))
   await load.during('rolling release', roll)
   await load.during('kill -9', killLeader)
-  await load.during('scale to five', () => start(newRelease, ['3', '4']))
-  await load.during('scale to three', () => terminate(pods().slice(3)))
+  // The rolling release has already added and removed replicas, so only the campaign scales.
+  if (sized(false, true)) {
+    await load.during('scale to five', () => start(newRelease, ['3', '4']))
+    await load.during('scale to three', () => terminate(pods().slice(3)))
+  }
   if (hasDisks) await load.during('restart of all', restartAll)
   const rewind = load.checkpoint()
   await load.during('backup', () => cluster.mosaik(pods()[0] as Pod, 'backup', backup))

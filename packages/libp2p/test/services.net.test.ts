@@ -45,7 +45,8 @@ test('thirty endpoints on one hub hear an announcement within two seconds', asyn
   await eventually('everyone has heard', everyone, 2_000).finally(() => clearInterval(timer))
 })
 
-test('ten endpoints that know one bootstrap address of the DHT find each other', async () => {
+// In CI, rendezvous/rendezvous.net.test.ts lets ten nodes meet.
+test('ten endpoints that know one bootstrap address of the DHT find each other', { tags: ['campaign'] }, async () => {
   const boot = await endpoint()
   await boot.rendezvous.join({ kind: 'private', bootstrap: [], serve: true })
   const nodes = await endpoints(10)

@@ -1,3 +1,5 @@
+// @module-tag campaign
+// In CI, seeds/choice.long.test.ts checks that a seed gives the same run twice.
 import { execFile } from 'node:child_process'
 import { cpSync, mkdtempDisposableSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,3 +1,5 @@
+// @module-tag campaign
+// In CI, examples/conflict.process.test.ts lets real members return after a recovery.
 import { join } from 'node:path'
 import { expect, it, onTestFailed, onTestFinished, vi } from 'vitest'
 import { sized, TIME_FACTOR } from '../../../tools/test/time.ts'

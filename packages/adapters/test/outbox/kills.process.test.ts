@@ -1,7 +1,9 @@
+// @module-tag campaign
+// In CI, faults.long.test.ts kills the same service in the simulated world, and the tests of `sqlite` kill real members.
 import { join } from 'node:path'
 import { setTimeout as pass } from 'node:timers/promises'
 import { expect, it, onTestFailed, onTestFinished, vi } from 'vitest'
-import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { LOOPBACK } from '../../../../tools/test/transports.ts'
 import { ProcessGroup } from '../../../raft/test/process/processes.ts'
 
@@ -9,7 +11,7 @@ const PODS = [3, 4]
 const PATIENCE = { timeout: 30_000 * TIME_FACTOR, interval: 250 }
 vi.setConfig({ testTimeout: 90_000 * TIME_FACTOR })
 
-it('gives every order one effect while replicas and pods are killed', async () => {
+it('gives every order one effect while each of three replicas and two pods is killed', async () => {
   const group = new ProcessGroup({ program: join(import.meta.dirname, 'service.ts'), listen: LOOPBACK.tls })
   const { members } = group
   onTestFinished(() => group[Symbol.asyncDispose]())
@@ -28,7 +30,7 @@ it('gives every order one effect while replicas and pods are killed', async () =
     }
   })
   const progress = (from = acknowledged.length) => vi.waitUntil(() => acknowledged.length > from + 30, PATIENCE)
-  for (const i of sized([0, 3], [...members.keys()])) {
+  for (const i of members.keys()) {
     await progress()
     await members[i].kill()
     await progress()

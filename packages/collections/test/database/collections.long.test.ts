@@ -1,5 +1,6 @@
 import { inspect } from 'node:util'
 import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { z } from 'zod'
 import {
   defineCell,
@@ -404,24 +405,28 @@ it(
   }),
 )
 
-it.each(['1m', '500ms'])('a flood that the leader accepts faster than it commits costs no lease, with a timeout of %s', (timeout) =>
-  inWorld(async (world) => {
-    const [a, ...followers] = await world.three({ consensus: {} })
-    for (const each of followers) world.sim.shapePath(world.nodeOf(a).endpoint, world.nodeOf(each).endpoint, { bandwidth: 800_000 })
-    const [lock, orders, value, end] = [
-      await a.writer(Locks).acquire('x'),
-      a.writer(Orders),
-      new Uint8Array(100_000),
-      world.sim.now + 30_000,
-    ]
-    const flood = async () => {
-      while (world.sim.now < end)
-        await orders.compareExchange('k', 0, value, { timeout }).catch(({ message }) => expect(message).toMatch(/deadline|earlier writes/))
-    }
-    await Promise.all(Array.from({ length: 80 }, flood))
-    await orders.insert(1, 1)
-    expect(lock.signal.reason).toBeUndefined()
-  })(),
+it.each(sized(['500ms'], ['1m', '500ms']))(
+  'a flood that the leader accepts faster than it commits costs no lease, with a timeout of %s',
+  (timeout) =>
+    inWorld(async (world) => {
+      const [a, ...followers] = await world.three({ consensus: {} })
+      for (const each of followers) world.sim.shapePath(world.nodeOf(a).endpoint, world.nodeOf(each).endpoint, { bandwidth: 800_000 })
+      const [lock, orders, value, end] = [
+        await a.writer(Locks).acquire('x'),
+        a.writer(Orders),
+        new Uint8Array(100_000),
+        world.sim.now + 30_000,
+      ]
+      const flood = async () => {
+        while (world.sim.now < end)
+          await orders
+            .compareExchange('k', 0, value, { timeout })
+            .catch(({ message }) => expect(message).toMatch(/deadline|earlier writes/))
+      }
+      await Promise.all(Array.from({ length: 80 }, flood))
+      await orders.insert(1, 1)
+      expect(lock.signal.reason).toBeUndefined()
+    })(),
 )
 
 it(

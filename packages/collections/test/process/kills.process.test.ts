@@ -1,5 +1,7 @@
+// @module-tag campaign
+// In CI, the simulator's world `collections` kills such members, and the test of `examples/service` kills a real leader.
 import { expect, it } from 'vitest'
-import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { LOOPBACK } from '../../../../tools/test/transports.ts'
 import { playKills } from './kills.ts'
 
@@ -8,7 +10,7 @@ const SHORT = { seed: 'gate 3', period: 1_500, downtime: 500, timeoutMs: 30_000 
 // The long form is `pnpm campaign`.
 it.each([
   ['on disk, over TLS,', { listen: LOOPBACK.tls, inMemory: 0, seconds: 6 }],
-  ...sized([], [['in memory, over QUIC,', { listen: LOOPBACK.quic, inMemory: 5, seconds: 4 }]]),
+  ['in memory, over QUIC,', { listen: LOOPBACK.quic, inMemory: 5, seconds: 4 }],
 ] as const)(
   'members with logs %s are killed under load: each write to each collection is accounted for',
   async (_, options) => {

@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest'
-import { TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { describeInLab } from './in-lab.ts'
 import { makeLab, type Site } from './lab.ts'
 import { meet, startBehind, startPeer, startRelay, ROUTES, type Peer } from './peers.ts'
 
-const KINDS: readonly Site[] = ['home', 'bare', 'symmetric', 'cloud', 'docker', 'tcp']
-/** Expected route for each dialling site (row) and dialled site (column), both in the order of `KINDS`. */
+const ALL_KINDS: readonly Site[] = ['home', 'bare', 'symmetric', 'cloud', 'docker', 'tcp']
+/** CI leaves out `bare` and `docker`, which have the routes of `home` and `cloud`. */
+const KINDS = sized<readonly Site[]>(['home', 'symmetric', 'cloud', 'tcp'], ALL_KINDS)
+/** Expected route for each dialling site (row) and dialled site (column), both in the order of `ALL_KINDS`. */
 const TABLE: readonly (readonly (keyof typeof ROUTES)[])[] = [
   ['punched', 'punched', 'relayed', 'direct', 'direct', 'relayed'],
   ['punched', 'punched', 'relayed', 'direct', 'direct', 'relayed'],
@@ -36,7 +38,7 @@ describeInLab('two nodes that connect through a relay', () => {
       await Promise.all(
         pairs.map(async ({ i, j }) => {
           const [from, to] = [peers[i]!, peers[KINDS.length + j]!]
-          const way = TABLE[i]![j]!
+          const way = TABLE[ALL_KINDS.indexOf(KINDS[i]!)]![ALL_KINDS.indexOf(KINDS[j]!)]!
           await meet(from, to)
           const what = `${KINDS[i]} to ${KINDS[j]} being ${way}`
           await from.until(what, ({ lines }) => lines.some(ROUTES[way](to.id)))

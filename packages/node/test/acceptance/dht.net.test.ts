@@ -1,3 +1,5 @@
+// @module-tag campaign
+// In CI, the tests of libp2p let ten nodes meet in a table, and ../nat/by-name.nat.test.ts does so with whole nodes.
 import { expect, it } from 'vitest'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { createNetwork, randomId } from '../../src/index.ts'

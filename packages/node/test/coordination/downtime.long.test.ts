@@ -1,6 +1,7 @@
 import { defineMap, defineTopic, defineWorkQueue } from '@mosaik/collections'
 import { fileLog } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import type { Network } from '../../src/index.ts'
 import { simWorld } from '../../src/testing/index.ts'
 
@@ -47,7 +48,7 @@ async function service<H>(count: number, open: (node: Network, options: { storag
 const links = (count: number) => service(count, ({ collections }, options) => collections.writer(Links, options))
 
 describe.each(STOPS)('after all members were %s', (how) => {
-  it.each([1, 3])('the first reads and writes of %i members see that a ttl has passed', async (count) => {
+  it.each(sized([3], [1, 3]))('the first reads and writes of %i members see that a ttl has passed', async (count) => {
     await using all = await links(count)
     const { world, handle } = all
     await world.run(async () => {

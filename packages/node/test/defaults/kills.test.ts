@@ -1,6 +1,5 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest'
-import { itInCampaign } from '../../../../tools/test/in-campaign.ts'
 import { ledgerOf, outcome, story } from './pods.ts'
 
 const MINUTE = 60_000
@@ -76,9 +75,9 @@ describe('one of two unsized members', () => {
     }),
   )
 
-  itInCampaign(
+  it(
     'continues after a blue/green switch that has kept the old member for over ten minutes',
-    {},
+    { tags: ['campaign'] },
     story(async (pods) => {
       const { nodes, handles } = await running(pods, 2)
       await pods.sleep(11 * MINUTE)

@@ -1,5 +1,6 @@
+// @module-tag campaign
+// In CI, voters.long.test.ts and stored-values.long.test.ts play these steps in the simulated world, and `examples/service` runs real clients.
 import { expect, it, onTestFailed, vi } from 'vitest'
-import { itInCampaign } from '../../../../tools/test/in-campaign.ts'
 import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { Service } from './service.ts'
 
@@ -8,8 +9,7 @@ const ADDED_DISKS = ['disk-3', 'disk-4', 'disk-5']
 const PODS = ['pod-0', 'pod-1', 'pod-2', 'pod-3']
 const timeout = sized(90_000, 240_000) * TIME_FACTOR
 
-// In CI, voters.long.test.ts and stored-values.long.test.ts play these steps in the simulated world.
-itInCampaign('three disks and four pods lose no value in 3 → 6 → 3, a drain of all disks, and a kill of all', { timeout }, async () => {
+it('three disks and four pods lose no value in 3 → 6 → 3, a drain of all disks, and a kill of all', { timeout }, async () => {
   await using service = new Service()
   onTestFailed(() => void process.stderr.write(service.log))
   await service.start([...DISKS, ...PODS])
@@ -18,7 +18,7 @@ itInCampaign('three disks and four pods lose no value in 3 → 6 → 3, a drain 
   // The service scales out, releases and scales in, and no process closes.
   await service.start(ADDED_DISKS)
   await service.expectVoters(5, DISKS)
-  for (const name of [...DISKS, ...ADDED_DISKS].toReversed()) {
+  for (const name of sized(DISKS, [...DISKS, ...ADDED_DISKS]).toReversed()) {
     await service.stop([name], 'SIGKILL')
     await service.start([name])
     await service.expectReady()

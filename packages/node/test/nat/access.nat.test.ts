@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { generateSecretKey, peerIdOf } from '@mosaik/core'
 import { expect, test } from 'vitest'
-import { TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { describeInLab } from '../../../libp2p/test/nat/in-lab.ts'
 import { makeLab, publicAddress } from '../../../libp2p/test/nat/lab.ts'
 
@@ -55,7 +55,7 @@ describeInLab('the options that lead beyond a machine', () => {
   test.each([
     ['without a secret', {}],
     ['with a secret', { secret: SECRET }],
-    ['with a secret and false', { secret: [SECRET, false] }],
+    ...sized([], [['with a secret and false', { secret: [SECRET, false] }]]),
     ['with false', { secret: false }],
   ])('%s', { timeout: 90_000 * TIME_FACTOR }, async (_, secret) => {
     await using lab = await makeLab({ own: 'public', other: 'public' })

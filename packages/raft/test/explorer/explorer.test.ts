@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { Explorer } from './explore.ts'
 import { sceneOf } from './scenes.ts'
 import { storyOf } from './story.ts'
@@ -12,8 +12,7 @@ const SHORT = [
   'both clients of a server are killed',
   'one of two servers leaves',
   'replicas: two directories start together',
-  'replicas: a voter returns with a command that a recovery lacks',
-  'replicas: an empty group meets a survivor',
+  ...sized([], ['replicas: a voter returns with a command that a recovery lacks', 'replicas: an empty group meets a survivor']),
 ]
 
 test.for(SHORT)(

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
 import { MosaikError } from '@mosaik/core'
 import { describe, expect, it, vi } from 'vitest'
-import { TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { MAX_CALLS } from '../../src/driver/calls/pending-proposals.ts'
 import { simGroup } from '../../src/testing/sim-group.ts'
 import type { SimGroup, SimGroupOptions, SimMember } from '../../src/testing/sim-group/types.ts'
@@ -60,18 +60,18 @@ async function expectLines(world: SimGroup<Journal>, expected: readonly string[]
 }
 
 describe('calls of one iteration are applied once and in order, whatever their total size', () => {
-  it.each([
-    ['forty of 1 MiB', 40, MIB],
-    ['three of 16 MiB', 3, 16 * MIB],
-  ])('%s, at a follower', async (what, count, bytes) => {
-    await using world = await twoVoters(what)
-    const { leader, follower } = await pair(world)
-    const commands = [...lines(count, bytes), 'small']
-    await world.run(executeAll(follower, commands))
-    await expectLines(world, commands)
-    // Commands in flight are not resent over and over, so the log has little more than one entry per command.
-    expect(leader.group.committed.value).toBeLessThan(20 + 2 * count)
-  })
+  it.each([...sized([], [['forty of 1 MiB', 40, MIB]]), ['three of 16 MiB', 3, 16 * MIB]])(
+    '%s, at a follower',
+    async (what, count, bytes) => {
+      await using world = await twoVoters(what)
+      const { leader, follower } = await pair(world)
+      const commands = [...lines(count, bytes), 'small']
+      await world.run(executeAll(follower, commands))
+      await expectLines(world, commands)
+      // Commands in flight are not resent over and over, so the log has little more than one entry per command.
+      expect(leader.group.committed.value).toBeLessThan(20 + 2 * count)
+    },
+  )
 
   it('seventeen of 1 MiB, which make a state larger than any message', async () => {
     await using world = await twoVoters('seventeen of 1 MiB', { machine: () => new Journal() })
@@ -133,7 +133,7 @@ it('calls at the leader that exceed one log write survive a power cut', async ()
 })
 
 describe('a batch', () => {
-  it.each(['leader', 'follower'] as const)('that just fits arrives, at the %s, as does a command of 16 MiB', async (where) => {
+  it.each(sized(['follower'], ['leader', 'follower']))('that just fits arrives, at the %s, as does a command of 16 MiB', async (where) => {
     await using world = await twoVoters(`fits ${where}`, QUICK)
     const { [where]: node } = await pair(world)
     const batch = lines(FULL_BATCH, 252)

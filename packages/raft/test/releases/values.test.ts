@@ -101,7 +101,7 @@ describe.each(ENCODERS)('%s has the bytes and refusals of the previous release',
 
   test('for any value (property)', () => fc.assert(fc.property(anyValue, judge), RUNS))
 
-  test.each([23, 24, 25, 255, 256, 257, 65_536])('where %i parts decide the size of a header', (count) => {
+  test.each([23, 24, 25, 255, 256, 257, ...sized([], [65_536])])('where %i parts decide the size of a header', (count) => {
     const numbers = Array.from({ length: count }, (_, i) => (i * 7_919) % count)
     for (const omitted of [1, 2, count]) judge([0, Object.fromEntries(numbers.map((i) => [`ü${i}`, i < omitted ? undefined : i])), 1])
     judge([0, new Bag(numbers), new Set(numbers), new Map(numbers.map((i) => [`k${i}`, [i]])), 1])

@@ -303,7 +303,7 @@ describe('a smaller stray with more commands does not stop a service', () => {
     return { rig, service, startStray }
   }
 
-  const SIZES = [[3, 2, {}], [3, 2, { replicas: undefined }], [5, 4, { replicas: 3 }], ...sized([], [[5, 4, { replicas: undefined }]])]
+  const SIZES = [[3, 2, {}], [3, 2, { replicas: undefined }], ...sized([], [3, undefined]).map((replicas) => [5, 4, { replicas }])]
 
   it.for(SIZES)('of %d beside %d while a replica is away for minutes (%o)', { tags: ['slow'] }, async ([size, straySize, own]) => {
     const { rig, service, startStray } = await meet(size, straySize, own)
@@ -421,12 +421,16 @@ describe('two volumes that return from older copies', () => {
   })
 
   // The current member has pruned their index, so no hash is compared. If it led, its snapshot would agree with their terms.
-  it.each([1, 2, 3, 4])('keep their commands of a repeated term beside a later log (seed %d)', { tags: ['slow'] }, async (seed) => {
-    const rig = await start({ seed })
-    const restart = (all) => restartAll(rig, all)
-    const members = await restoreTwo(rig, 100, { before: restart, after: (all) => restart(all).then(() => restart(all)) })
-    expect(await wordsInConflict(rig, members, 5)).toEqual(BOTH_SIDES)
-  })
+  it.each(sized([1, 2], [1, 2, 3, 4]))(
+    'keep their commands of a repeated term beside a later log (seed %d)',
+    { tags: ['slow'] },
+    async (seed) => {
+      const rig = await start({ seed })
+      const restart = (all) => restartAll(rig, all)
+      const members = await restoreTwo(rig, 100, { before: restart, after: (all) => restart(all).then(() => restart(all)) })
+      expect(await wordsInConflict(rig, members, 5)).toEqual(BOTH_SIDES)
+    },
+  )
 
   it.each([1, 2])('keep them also if the later log has kept running (seed %d)', { tags: ['slow'] }, async (seed) => {
     const rig = await start({ seed })

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { usesDatabase } from '../../src/form.ts'
 import { drawFleetPlan, isFleet } from '../../src/releases/fleets/plan.ts'
 import { WORLDS } from '../../src/worlds.ts'
@@ -16,7 +17,7 @@ it('fleets are played in both forms', () => {
 
 it.each([
   ['operations', '3', {}, /w1\w* debug: [^]*: leader w[^]*: acknowledged/],
-  ['releases', '3', {}, /debug: /],
+  ...sized([], [['releases', '3', {}, /debug: /]]),
   ['functions', '3', { nodes: 3 }, /call 0 of \S+ from n\S+ begins[^]*call 0 of \S+ from n\S+ ends/],
   ['jobs', '13', { nodes: 2 }, /starts attempt 1 of job 0/],
 ])('%s plays the same run for a seed, with and without logs', PLAYING, async (world, seed, options, logged) => {

@@ -1,3 +1,5 @@
+// @module-tag campaign
+// In CI, ../kills.process.test.ts kills real members, and ../sql/orms.test.ts runs Drizzle.
 import { join } from 'node:path'
 import { setTimeout as pass } from 'node:timers/promises'
 import { expect, it, onTestFailed, onTestFinished, vi } from 'vitest'

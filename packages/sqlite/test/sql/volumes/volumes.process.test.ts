@@ -20,15 +20,20 @@ describe.runIf(canRun('small volumes', canMount ? undefined : 'unshare cannot mo
     expect([Object.keys(oversized).length, fitting]).toEqual([8, 'ok, then ok'])
   })
 
-  it.each(Array.from({ length: sized(1, 20) }, (_, i) => i + 1))('kills lose no write, and store no refused one: seed %d', (seed) => {
-    const { last, outcomes, stored, logged } = run('kills.ts', `${seed}`)
-    const idsWith = (wanted) => outcomes.filter(([, outcome]) => outcome === wanted).map(([id]) => id)
-    expect(last).toBe('ok')
-    expect(Math.min(idsWith('ok').length, idsWith('SQLITE_FULL').length)).toBeGreaterThan(0)
-    for (const ids of stored) {
-      expect(ids).toEqual(expect.arrayContaining(idsWith('ok')))
-      expect(idsWith('SQLITE_FULL').filter((id) => ids.includes(id))).toEqual([])
-    }
-    expect(logged.filter((line) => /differs from|is damaged/.test(line))).toEqual([])
-  })
+  // In CI, level-6/room-kills.long.test.ts kills members whose volumes are full.
+  it.each(Array.from({ length: sized(1, 20) }, (_, i) => i + 1))(
+    'kills lose no write, and store no refused one: seed %d',
+    { tags: ['campaign'] },
+    (seed) => {
+      const { last, outcomes, stored, logged } = run('kills.ts', `${seed}`)
+      const idsWith = (wanted) => outcomes.filter(([, outcome]) => outcome === wanted).map(([id]) => id)
+      expect(last).toBe('ok')
+      expect(Math.min(idsWith('ok').length, idsWith('SQLITE_FULL').length)).toBeGreaterThan(0)
+      for (const ids of stored) {
+        expect(ids).toEqual(expect.arrayContaining(idsWith('ok')))
+        expect(idsWith('SQLITE_FULL').filter((id) => ids.includes(id))).toEqual([])
+      }
+      expect(logged.filter((line) => /differs from|is damaged/.test(line))).toEqual([])
+    },
+  )
 })
