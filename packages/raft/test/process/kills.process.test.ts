@@ -16,7 +16,7 @@ const DOWNTIME_MS = sized(300, 3_000)
 
 it.each([
   ['three, two or one', 'quic'],
-  ['the leader', 'tls'],
+  ...sized([], [['the leader', 'tls']]), // crash.process.test.ts kills the leader too
 ])('members are killed under load, %s, over %s: all that was acknowledged is there, once', async (whom, transport) => {
   // No member may bootstrap a lineage of its own. On a busy machine, the default 300 ms is too short to find the others.
   const consensus = { preset: 'fast', minMembers: 2, bootstrapDelay: '3s' }
