@@ -16,8 +16,7 @@ it(
     const { nodes } = await add(2, ordersOf, { volume: 'v', replicas: 3 })
     nodes.push(await start(nodes, { volume: 'new', replicas: 3 }))
     await ordersOf(nodes[2]).set('hat', 1)
-    await nodes[2].ready()
-    await sleep(5_000) // nothing has asked whether the other two are ready
+    await Promise.all(nodes.map((node) => node.ready()))
 
     const [group] = nodes.slice(0, 2).map(books('second'))
     const call = group.execute('paid').catch((error) => error)
@@ -31,6 +30,19 @@ it(
 
     nodes.forEach(books('first'))
     expect(await outcome(group.execute('paid'))).toBe('ok')
+  }),
+)
+
+it(
+  'a mistyped key keeps a starting node unready, although the program has first awaited another group',
+  story(async ({ start, stop, within }) => {
+    const before = await start([], { volume: 'a' })
+    await books('key')(before).execute('paid')
+    await stop(before)
+    const node = await start([], { volume: 'a' })
+    await ordersOf(node).set('hat', 1)
+    books('kye')(node)
+    expect(await within(40_000, () => node.isReady)).toBe(false)
   }),
 )
 
