@@ -40,6 +40,18 @@ describe('beside a bootstrap node that has restarted', () => {
 })
 
 describe('a first start', () => {
+  it(
+    'succeeds after a bootstrap node has answered for 6 s, and has left',
+    story(async (pods) => {
+      const beacon = await pods.start([])
+      const node = await pods.start([beacon])
+      await pods.sleep(6_000)
+      await pods.stop(beacon)
+      await pods.sleep(20_000)
+      await ordersOf(node).set('hat', 1)
+    }),
+  )
+
   it.each([
     ['a node', {}],
     ['a client', { client: true }],
