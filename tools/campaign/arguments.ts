@@ -5,7 +5,7 @@ import type { Part } from './parts.ts'
 import { plan } from './plan.ts'
 import { minutesOf } from './summary.ts'
 
-export const HELP = `pnpm campaign [--minutes 112] [--only PART,…] [--seed N]\nparts: ${PARTS.map(({ name }) => name).join(', ')}`
+export const HELP = `pnpm campaign [--minutes 128] [--only PART,…] [--seed N]\nparts: ${PARTS.map(({ name }) => name).join(', ')}`
 /** fast-check takes a signed 32-bit seed. */
 const MAX_SEED = 2 ** 31 - 1
 /** This maximum keeps the timeout for a hanging part within the range of a timer. */
@@ -21,7 +21,7 @@ export interface Wanted {
 export function readArguments(args: readonly string[]): Wanted {
   const { values } = parseArgs({
     args: [...args],
-    options: { minutes: { type: 'string', default: '112' }, only: { type: 'string', multiple: true }, seed: { type: 'string' } },
+    options: { minutes: { type: 'string', default: '128' }, only: { type: 'string', multiple: true }, seed: { type: 'string' } },
   })
   const minutes = Number(values.minutes)
   if (!(minutes > 0 && minutes <= MAX_MINUTES))

@@ -147,8 +147,8 @@ export const PARTS: readonly Part[] = [
   { name: 'oldest-node', least: 420, weight: 0, command: () => node('tools/oldest-node.ts'), covered: /^testing on (.+)$/m },
   { name: 'both-forms', least: 60, weight: 0, command: () => vitest('database'), covered: TESTS },
   { name: 'on-clients', least: 120, weight: 0, command: () => vitest('client'), covered: TESTS },
-  { name: 'suites', least: 780, weight: 0, command: () => vitest('campaign'), covered: TESTS },
-  { name: 'full-size', least: 960, weight: 0, command: () => vitest('full-size'), covered: TESTS },
+  { name: 'suites', least: 1_350, weight: 0, command: () => vitest('campaign'), covered: TESTS },
+  { name: 'full-size', least: 1_350, weight: 0, command: () => vitest('full-size'), covered: TESTS },
   { name: 'latency', least: 300, weight: 0, command: () => vitest('latency'), covered: TESTS },
   {
     name: 'properties',
