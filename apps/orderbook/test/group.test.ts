@@ -59,6 +59,7 @@ it.each(sized([1], [1, 2, 3]))('a new leader continues without an order lost or 
     while (!isOver) {
       await cluster.pass(250)
       const leader = await cluster.leader()
+      cluster.world.vanish(leader.endpoint) // after a mere kill, the next leader would answer every call in time
       cluster.crash(leader)
       crashes++
       await cluster.pass(600)

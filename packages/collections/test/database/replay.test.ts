@@ -7,12 +7,12 @@ const [Orders, Jobs, Events] = [defineMap('orders'), defineWorkQueue('jobs'), de
 const OPTIONS = { consensus: { recoveryTimeout: '5m' }, retention: { entries: 32, resubmitBytes: 0 } }
 
 /** Runs a test with a database on a disk. `replay` fails one write to it, so that the member applies its log again. */
-const onDisk = (test) =>
+const onDisk = (test, options) =>
   inWorld(async (world) => {
     const node = await world.node()
     const disk = world.sim.disk('disk')
     const storage = fileLog('/log', { disk: disk.mount({ clock: node.endpoint.clock }) })
-    const db = openDatabase(node.collections, 'shop', { ...OPTIONS, storage })
+    const db = openDatabase(node.collections, 'shop', { ...OPTIONS, ...options, storage })
     const other = db.writer(defineMap('other'))
     const snapshot = async () => {
       for (let i = 0; i < 70; i++) await other.insert(0, i)
@@ -136,19 +136,22 @@ it(
 it(
   'a replica that replays without a leader returns a result that it has',
   { tags: ['slow'] },
-  onDisk(async ({ world, node, disk, db, snapshot }) => {
-    const jobs = db.writer(Jobs)
-    jobs.work(() => 42)
-    await jobs.result((await jobs.add(1, { id: 'x' })).id)
-    await snapshot()
-    for (let i = 0; i < 2; i++) await world.database(OPTIONS)
-    await db.group.members.until((members) => members.filter(({ standing }) => standing === 'voter').length === 3)
-    disk.plan({ call: 1, error: 'EIO' })
-    await Promise.allSettled([jobs.remove('none'), jobs.when.offline()])
-    world.partition(node)
-    await world.sleep(3_000)
-    expect([await jobs.result('x'), db.isOnline]).toEqual([42, false])
-  }),
+  onDisk(
+    async ({ world, node, disk, db, snapshot }) => {
+      const jobs = db.writer(Jobs)
+      jobs.work(() => 42)
+      await jobs.result((await jobs.add(1, { id: 'x' })).id)
+      await snapshot()
+      for (let i = 0; i < 2; i++) await world.database({ ...OPTIONS, quorum: 1 })
+      await db.group.members.until((members) => members.filter(({ standing }) => standing === 'voter').length === 3)
+      disk.plan({ call: 1, error: 'EIO' })
+      await Promise.allSettled([jobs.remove('none'), jobs.when.offline()])
+      world.partition(node)
+      await world.sleep(3_000)
+      expect([await jobs.result('x'), db.isOnline]).toEqual([42, false])
+    },
+    { quorum: 1 },
+  ), // otherwise the only disk would vote alone
 )
 
 it(
