@@ -310,3 +310,23 @@ it('an invalid request for fills is ignored, and other observers still get their
     for (const matcher of market.matchers) expect(matcher.lastEvent.get('failed')).toBeUndefined()
   })
 })
+
+it('a trader fails, and sends nothing, if the instructions that it would skip are not those that the market has taken', async () => {
+  const market = new Market(6)
+  await using world = market.world
+  await world.run(async () => {
+    for (let i = 0; i < 2; i++) await market.matcher()
+    const send = async (...prices: number[]): Promise<unknown> => {
+      const trader = await market.sender(async function* () {
+        for (const [i, price] of prices.entries())
+          yield { type: 'order', trader: 'ann', sequence: i + 1, pair: 'A/B', side: 'buy', price, quantity: 1 }
+      })
+      return (await trader.ended)?.sent ?? trader.lastEvent.get('failed')?.['error']
+    }
+    const long = Array.from({ length: 3_000 }, (_, i) => i + 1) // longer than the send window
+    expect(await send(...long)).toBe(3_000)
+    for (const other of [long.with(0, 7), [...long.with(-1, 7), 8], [7]])
+      expect(await send(...other)).toMatchObject({ code: 'ERR_OTHER_ORDERS', message: expect.stringMatching(/3000 .* ann.*append/) })
+    expect([await send(...long), await send(...long, 8)]).toEqual([0, 1])
+  })
+})

@@ -37,7 +37,7 @@ it.each([true, false])('a matcher with upgrades: %s reports the switch only if i
   await world.run('5s')
   control.abort('stop')
   expect(await world.run(running)).toEqual(['stop', 'stop', 'stop'])
-  expect(events).toEqual(upgrades ? [{ rulesVersion: 1 }] : [])
+  expect(events).toEqual(upgrades ? [{ rulesVersion: 2 }] : [])
 })
 
 describe.each([
@@ -105,7 +105,7 @@ describe.each([
     for (const member of [first, await cluster.add()]) {
       await expect(cluster.run(member.group.query({ type: 'totals' }))).rejects.toMatchObject({
         code: 'ERR_GROUP_FAILED',
-        message: expect.stringContaining('has rulesVersion 0, but the group has been upgraded to 1; run a release with'),
+        message: expect.stringContaining('has rulesVersion 0, but the group has been upgraded to 2; run a release with'),
       })
       cluster.crash(member)
     }

@@ -23,6 +23,9 @@ interface TraderFlags extends TicketFlags {
   readonly bad: 'skip' | 'fail'
 }
 
+const UNCHECKED =
+  'the market cannot tell whether %d of the skipped instructions are those that it has taken, because its leader has no checksum of them; start the matchers with --upgrade, so that they keep checksums of later instructions'
+
 export const traderCommand: ProgramCommand<TraderFlags> = {
   name: 'trader',
   description: 'Sends generated orders, or those of a file, and retries until each is acknowledged.',
@@ -48,17 +51,17 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
     else if (bad === 'fail') await checkFile(orders, { signal, encoding })
     await runAdmitted(run, async (node) => {
       const source = sourceOf(options, output)
-      const onEnd = ({ takenBefore }: { readonly takenBefore: number }): void => {
-        if (takenBefore > 0) logger.warn('%s', skippedWarning(takenBefore, orders))
+      const onEnd = (_: unknown, unchecked: number): void => {
+        if (unchecked > 0) logger.warn(UNCHECKED, unchecked)
       }
       const totals = await runTrader({ ...node, source, emit: printEvents(output), onEnd, ...(rate !== undefined && { rate }) })
       if (orders !== undefined && totals.sent + totals.takenBefore === 0) logger.warn(`${orders} has no orders, so nothing was sent`)
+      if (totals.takenBefore > 0) logger.warn('%s', skippedWarning(totals.takenBefore, orders))
       printEvents(output)('totals', { ...totals })
     })
   },
 }
 
-/** A new file looks like a repeated one, whose instructions are rightly skipped. So this is only a warning. */
 function skippedWarning(count: number, file: string | undefined): string {
   const skipped = `skipped ${count} instruction${count === 1 ? '' : 's'} as already taken, because the market has the same trader and sequence number`
   if (file === undefined) return `${skipped}; to send new ones, give another --name or a higher --count`

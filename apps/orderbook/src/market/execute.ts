@@ -1,3 +1,4 @@
+import { extended } from './checksum.ts'
 import { addAccount, addPair, addResting, addTrader, takeFromResting } from './market.ts'
 import type { Account, Market, Resting, Trader } from './market.ts'
 import type { Cancel, Exception, Executed, InstructionOutcome, Order, OrderId, Rejection, TraderInstruction } from './types.ts'
@@ -38,10 +39,18 @@ function take(market: Market, instruction: TraderInstruction, rulesVersion: numb
   if (known === undefined && market.traders.length >= market.limits.traders) return { outcome: 'rejected', why: 'trader-limit' }
   const trader = known ?? addTrader(market, instruction.trader)
   trader.next++
+  addToChecksums(trader, instruction, rulesVersion)
   const why = instruction.type === 'cancel' ? cancel(market, trader, instruction) : place(market, trader, instruction, rulesVersion)
   if (why === undefined) return TAKEN
   trader.rejected++
   return { outcome: 'rejected', why }
+}
+
+/** Matchers with earlier rules would take other snapshots, so the checksum is saved only from version 2 on. */
+function addToChecksums(trader: Trader, instruction: TraderInstruction, rulesVersion: number): void {
+  const { saved, seen } = trader
+  trader.seen = extended(seen, instruction)
+  if (rulesVersion >= 2) trader.saved = saved === seen ? trader.seen : extended(saved, instruction)
 }
 
 function cancel(market: Market, trader: Trader, { order: sequence }: Cancel): Rejection | undefined {

@@ -1,4 +1,5 @@
 import { BookSide, type PriceTime } from './book-side.ts'
+import type { Checksum } from './checksum.ts'
 import type { MarketLimits } from './limits.ts'
 import type { Fill, OrderId, Side } from './types.ts'
 
@@ -9,6 +10,10 @@ export interface Trader {
   /** The next sequence number expected from this trader. */
   next: number
   rejected: number
+  /** Checksum of the instructions since the rules of version 2. It is part of the replicated state. */
+  saved: Checksum | undefined
+  /** Like `saved`, but it also covers the earlier instructions that this matcher has executed itself. It is not replicated. */
+  seen: Checksum | undefined
   readonly accounts: Map<TradingPair, Account>
   readonly open: OpenOrders
 }
@@ -92,7 +97,16 @@ export function createMarket(limits: MarketLimits): Market {
 }
 
 export function addTrader({ traders, traderByName }: Market, name: string): Trader {
-  const trader: Trader = { number: traders.length, name, next: 1, rejected: 0, accounts: new Map(), open: new OpenOrders() }
+  const trader: Trader = {
+    number: traders.length,
+    name,
+    next: 1,
+    rejected: 0,
+    saved: undefined,
+    seen: undefined,
+    accounts: new Map(),
+    open: new OpenOrders(),
+  }
   traders.push(trader)
   traderByName.set(name, trader)
   return trader

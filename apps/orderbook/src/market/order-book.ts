@@ -1,5 +1,6 @@
 import { check } from '@mosaik/core/internal'
 import type { KeyedStateMachine } from '@mosaik/raft'
+import type { Checksum } from './checksum.ts'
 import { commandCodec } from './command-codec.ts'
 import { execute } from './execute.ts'
 import { brokenSums } from './invariants.ts'
@@ -21,6 +22,8 @@ export interface OrderBook extends KeyedStateMachine<MarketCommand, MarketQuery,
   fillsFrom(number: number, limit?: number): FillPage
   /** Returns up to `limit` trader names in the order of their first instructions, starting at index `from`. */
   traders(from: number, limit: number): string[]
+  /** Returns the checksum of a trader's instructions up to the last one, as far back as this matcher knows them. */
+  checksumOf(trader: string): Checksum | undefined
   /** Returns a description of each violated accounting invariant. Takes O(open orders). */
   brokenSums(): string[]
 }
@@ -39,7 +42,7 @@ export function createOrderBook(limits: MarketLimits = LIMITS): OrderBook {
   return {
     name: ['mosaik', 'orderbook', ...values].join('.'),
     version: 1,
-    rulesVersion: 1,
+    rulesVersion: 2,
     codecs: { command: commandCodec(limits.instructions) },
     apply: (command, context) => ('refused' in command ? command : execute(market, command, context.rulesVersion ?? 0)),
     query: (query) => runQuery(market, query),
@@ -48,6 +51,7 @@ export function createOrderBook(limits: MarketLimits = LIMITS): OrderBook {
     read: <Q extends MarketQuery>(query: Q) => runQuery(market, query) as QueryResults[Q['type']],
     fillsFrom: (number, limit) => fillsFrom(market, number, limit),
     traders: (from, limit) => market.traders.slice(from, from + limit).map(({ name }) => name),
+    checksumOf: (trader) => market.traderByName.get(trader)?.seen,
     brokenSums: () => brokenSums(market),
   }
 }

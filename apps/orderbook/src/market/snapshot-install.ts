@@ -16,7 +16,7 @@ import { KIND, numberOfKey, type OrderPlace, placeOfKey } from './snapshot-key.t
 import type { Side } from './types.ts'
 
 type Head = [pairs: string[], arrivals: number, fills: number, duplicates: number, gaps: number]
-type TraderRow = [name: string, next: number, rejected: number]
+type TraderRow = [name: string, next: number, rejected: number, from?: number, crc?: number]
 type AccountRow = [
   trader: number, pair: number, orders: number, filled: number, cancelled: number, fills: number,
   lotsOrdered: bigint, lotsBought: bigint, lotsSold: bigint, lotsCancelled: bigint, paid: bigint, received: bigint,
@@ -64,8 +64,9 @@ function restoreHead(market: Market, [pairs, arrivals, fills, duplicates, gaps]:
   Object.assign(market, { arrivals, duplicates, gaps })
 }
 
-function restoreTrader(market: Market, [name, next, rejected]: TraderRow): void {
-  Object.assign(addTrader(market, name), { next, rejected })
+function restoreTrader(market: Market, [name, next, rejected, from, crc]: TraderRow): void {
+  const saved = from === undefined ? undefined : { from, crc }
+  Object.assign(addTrader(market, name), { next, rejected, saved, seen: saved })
 }
 
 function restoreAccount(market: Market, row: AccountRow): void {

@@ -12,7 +12,7 @@ import type { Fill, Side } from './types.ts'
  */
 interface View {
   readonly head: Uint8Array
-  readonly traders: readonly (readonly [name: string, next: number, rejected: number])[]
+  readonly traders: readonly (readonly [name: string, next: number, rejected: number, ...checksum: number[]])[]
   readonly accounts: readonly (readonly [trader: number, pair: number, tally: AccountTotals])[]
   readonly books: readonly Readonly<Record<Side, BookSideView<Resting>>>[]
   readonly fills: readonly Fill[]
@@ -43,7 +43,12 @@ function viewOf(market: Market): View {
   const { traders, pairs, accounts, fills, traderByName, pairByName, arrivals, duplicates, gaps } = market
   return {
     head: canonical([pairs.map(({ name }) => name), arrivals, fills.count, duplicates, gaps]),
-    traders: traders.map(({ name, next, rejected }) => [name, next, rejected]),
+    traders: traders.map(({ name, next, rejected, saved }) => [
+      name,
+      next,
+      rejected,
+      ...(saved === undefined ? [] : [saved.from, saved.crc]),
+    ]),
     accounts: accounts.map(({ trader, pair, tally }) => [trader.number, pair.number, { ...tally }]),
     books: pairs.map(({ buy, sell }) => ({ buy: buy.view(), sell: sell.view() })),
     fills: fills.from(fills.first, Number.POSITIVE_INFINITY),

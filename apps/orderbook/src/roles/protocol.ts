@@ -14,6 +14,7 @@ import type {
 } from '@mosaik/node'
 import { checkMarketName } from '../market/check-instruction.ts'
 import * as z from 'zod/mini'
+import type { Checksum } from '../market/checksum.ts'
 import { commandCodec } from '../market/command-codec.ts'
 import type { OpenOrder, TraderProgress } from '../market/queries.ts'
 import type { Position } from '../market/totals.ts'
@@ -40,6 +41,8 @@ export interface OrderBatch {
 
 export interface TraderStanding extends TraderProgress {
   readonly trader: string
+  /** Checksum of the trader's instructions below `expected`. Absent if the leader knows none of them. */
+  readonly checksum?: Checksum | undefined
 }
 
 /** The leader's acknowledgement to a trader process. Reports are cumulative, so a later one makes up for a lost one. */
@@ -185,7 +188,8 @@ function checkedOnReceipt<T>(schema: z.ZodMiniType<T>): Codec<T> {
 
 function reportSchema() {
   const names = z.readonly(z.array(z.string()))
-  const standing = z.object({ trader: z.string(), expected: POSITIVE, rejected: COUNT })
+  const checksum = z.optional(z.object({ from: POSITIVE, crc: COUNT }))
+  const standing = z.object({ trader: z.string(), expected: POSITIVE, rejected: COUNT, checksum })
   return z.object({ client: z.string(), standings: z.readonly(z.array(standing)), isGap: z.boolean(), refused: names })
 }
 

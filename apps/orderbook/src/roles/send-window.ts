@@ -5,6 +5,7 @@ import type { TraderStanding } from './protocol.ts'
 export class SendWindow {
   #waiting: TraderInstruction[] = []
   readonly #size: number
+  readonly #onSkip: (instruction: TraderInstruction) => void
   /**
    * Two counts of the instructions that have been sent but not acknowledged:
    * - `#sent` counts those sent in the current pass over the queue. `rewind()` resets it to 0, so that they are all
@@ -33,8 +34,10 @@ export class SendWindow {
    */
   takenBefore = 0
 
-  constructor(size: number) {
+  /** `onSkip` gets each instruction that counts in `takenBefore`. */
+  constructor(size: number, onSkip: (instruction: TraderInstruction) => void = () => {}) {
     this.#size = size
+    this.#onSkip = onSkip
   }
 
   get waiting(): number {
@@ -57,7 +60,7 @@ export class SendWindow {
   add(instruction: TraderInstruction): void {
     const { trader, sequence } = instruction
     const known = this.#traders.get(trader)
-    if (known !== undefined && sequence < known.expected) this.takenBefore++
+    if (known !== undefined && sequence < known.expected) this.#skip(instruction)
     else this.#waiting.push(instruction)
     if (known === undefined && !this.#unknown.has(trader)) this.#unknown.set(trader, { isAsked: false })
   }
@@ -100,10 +103,10 @@ export class SendWindow {
     const left = (count: number): number => count - this.#waiting.slice(0, count).filter(isTaken).length
     const [sent, sentOnce] = [left(this.#sent), left(this.#sentOnce)]
     const before = this.#waiting.length
+    for (const unsent of this.#waiting.slice(this.#sentOnce)) if (isTaken(unsent)) this.#skip(unsent)
     this.#waiting = this.#waiting.filter((instruction) => !isTaken(instruction))
     const taken = before - this.#waiting.length
     this.acknowledged += this.#sentOnce - sentOnce
-    this.takenBefore += taken - (this.#sentOnce - sentOnce)
     this.#sent = sent
     this.#sentOnce = sentOnce
     return taken
@@ -116,6 +119,11 @@ export class SendWindow {
   rewind(): void {
     this.#sent = 0
     for (const unknown of this.#unknown.values()) unknown.isAsked = false
+  }
+
+  #skip(instruction: TraderInstruction): void {
+    this.takenBefore++
+    this.#onSkip(instruction)
   }
 
   #learn(trader: string, expected: number, rejected: number): void {

@@ -6,6 +6,7 @@ import type { LeaderLine } from './leader-line.ts'
 import { MAX_BATCH_ITEMS, type OrderBatch, type Report } from './protocol.ts'
 import { type AsyncSource, ReadAhead } from './read-ahead.ts'
 import { SendWindow } from './send-window.ts'
+import { SkipCheck } from './skip-check.ts'
 
 export interface TraderTotals {
   /**
@@ -48,7 +49,8 @@ const ACK_TIMEOUT_MS = 60_000
 /** Sends a source's instructions, and resends those that are not acknowledged. */
 export class OrderSender {
   readonly #options: SenderOptions
-  readonly #window = new SendWindow(WINDOW)
+  readonly #skips = new SkipCheck()
+  readonly #window = new SendWindow(WINDOW, (instruction) => this.#skips.skip(instruction))
   /** Whether the source has produced at least one instruction. */
   #hasWork = false
   #startedAt: number | undefined
@@ -79,6 +81,11 @@ export class OrderSender {
     return { sent: this.#sent, acknowledged, rejected, takenBefore, repeated, seconds: Math.round(seconds * 1000) / 1000 }
   }
 
+  /** Number of the instructions in `takenBefore` that could not be compared with those that the market has taken. */
+  get unchecked(): number {
+    return this.#skips.unchecked
+  }
+
   /**
    * Sends until every instruction is acknowledged. If the source throws, rejects with its error once all earlier
    * instructions are acknowledged.
@@ -100,6 +107,7 @@ export class OrderSender {
         this.#checkTakers(orders)
         this.#checkSilence()
         for (;;) {
+          this.#skips.assertSame()
           const [asks, instructions] = [this.#window.asks(MAX_BATCH_ITEMS), this.#window.next(MAX_BATCH_ITEMS)]
           if (asks.length === 0 && instructions.length === 0) break
           onSend(instructions)
@@ -107,6 +115,7 @@ export class OrderSender {
         }
         await sleep(clock, TICK_MS, { signal })
       }
+      this.#skips.assertComplete()
     } finally {
       source.stop()
     }
@@ -115,6 +124,7 @@ export class OrderSender {
   async listen(reports: Consumer<Report>, signal: AbortSignal): Promise<void> {
     for (;;) {
       const { standings, isGap, refused } = await reports.receive({ signal })
+      for (const standing of standings) this.#skips.learn(standing)
       if (this.#window.acknowledge(standings) > 0) this.#progressAt = this.#now
       if (refused.length > 0) throw new MosaikError('ERR_TRADER_LIMIT', `the market has no room for another trader: ${refused.join()}`)
       const gap = JSON.stringify(standings)

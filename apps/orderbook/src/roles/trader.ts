@@ -24,8 +24,11 @@ export interface TraderOptions {
   readonly emit: Emit
   /** Receives each batch just before it is sent, including resent ones. */
   readonly onSend?: (instructions: readonly TraderInstruction[]) => void
-  /** Receives the totals when the trader ends, also after an error or an abort. */
-  readonly onEnd?: (totals: TraderTotals) => void
+  /**
+   * Receives the totals when the trader ends, also after an error or an abort. `unchecked` is the number of skipped instructions
+   * that could not be compared with those that the market has taken.
+   */
+  readonly onEnd?: (totals: TraderTotals, unchecked: number) => void
 }
 
 const STATUS_MS = 500
@@ -39,6 +42,7 @@ const STATUS_MS = 500
  *
  * Rejects with:
  * - `ERR_TIMEOUT` after 60 s of waiting without any acknowledgement;
+ * - `ERR_OTHER_ORDERS` if a trader's skipped instructions are not all those that the market has taken;
  * - `ERR_TRADER_LIMIT` if the market cannot take another trader;
  * - the error that `options.source` throws, but only once all earlier instructions are acknowledged;
  * - the signal's reason on abort.
@@ -61,6 +65,6 @@ export async function runTrader(options: TraderOptions): Promise<TraderTotals> {
         await sleep(clock, STATUS_MS, { signal: over })
       }
     },
-  ).finally(() => options.onEnd?.(sender.totals))
+  ).finally(() => options.onEnd?.(sender.totals, sender.unchecked))
   return sender.totals
 }
