@@ -186,7 +186,7 @@ function itRunsOnDeno(project: Project): void {
       console.log(await backUp())`
     write(project, 'main.ts', program)
     const printed = await project.run('sh', '-c', 'DENO_NO_UPDATE_CHECK=1 node_modules/.bin/deno run --allow-all main.ts')
-    expect(printed).toMatch(/^6 5 saved\n.*has pages that this database has not written/)
+    expect(printed).toMatch(/^7 5 saved\n.*has pages that this database has not written/)
   })
 }
 

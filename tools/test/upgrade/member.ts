@@ -35,6 +35,7 @@ export type Feature = 'stream' | 'function' | 'map' | 'queue' | 'topic' | 'lock'
 /** An id is the name of the process that made it, a colon, and a number that counts from 0 for each feature. */
 export type Report =
   | { readonly type: 'listening'; readonly addresses: readonly string[] }
+  | { readonly type: 'levels'; readonly levels: readonly number[] }
   | { readonly type: 'acknowledged' | 'received'; readonly feature: Feature; readonly id: string }
   | {
       readonly type: 'stored'
@@ -98,6 +99,20 @@ topic.consume('cursor', ({ value }) => received('topic', value))
 await network.ready()
 await sql.execute('CREATE TABLE IF NOT EXISTS ids (id)')
 
+async function reportLevels(request: 'levels' | 'upgrade'): Promise<void> {
+  const groups = [database.group, standaloneQueue.group, standaloneTopic.group, sql.group]
+  if (request === 'upgrade') for (const group of groups) await group.upgrade()
+  report({ type: 'levels', levels: groups.map((group) => (group as { level: number }).level) })
+}
+
+process.on('message', (request: 'levels' | 'upgrade') => void reportLevels(request))
+process.channel?.unref()
+
+/** Every second job has a date. */
+function timingOf(id: string): Mosaik.AddOptions {
+  return /[13579]$/.test(id) ? { at: Date.now() + 100 } : {}
+}
+
 async function countUnderLock(): Promise<void> {
   await using _lock = await locks.acquire('lock')
   writeFileSync(lockFile, name, { flag: 'wx' }) // throws if another process holds the lock too
@@ -124,9 +139,9 @@ if (onlyReads) {
     repeat('stream', (id) => producer.send(id)),
     repeat('function', async (id) => equal(await caller.call(id, { key: id }), id)),
     repeat('map', (id) => map.insert(id, 0, { ttl: '1h' })),
-    repeat('queue', (id) => queue.add(id)),
+    repeat('queue', (id) => queue.add(id, timingOf(id))),
     repeat('topic', (id) => topic.append(id)),
-    repeat('standalone queue', (id) => standaloneQueue.add(id)),
+    repeat('standalone queue', (id) => standaloneQueue.add(id, timingOf(id))),
     repeat('standalone topic', (id) => standaloneTopic.append(id)),
     repeat('sql', (id) => sql.execute({ sql: 'INSERT INTO ids VALUES (?)', args: [id] })),
     repeat('lock', countUnderLock),

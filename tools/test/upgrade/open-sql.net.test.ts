@@ -81,7 +81,7 @@ it.each(sized([AT_TOP], [AT_TOP, HELD, { compatibleWith: '0.11', level: 4 }]))(
     groups = {}
     await replace(current, 0, 1, 2)
     await members[0].sql.group.upgrade()
-    await works(6)
+    await works(7)
     await Promise.all([client, ...members].map(stop))
     expect(problems).toEqual([])
   },

@@ -106,7 +106,7 @@ it('a SQLite group is upgraded, rolled back, upgraded again and raised, under th
   await load
 
   const { result } = await client.query(null)
-  for (const { group } of members) expect([(await group.query(null)).result, group.level]).toEqual([result, 6])
+  for (const { group } of members) expect([(await group.query(null)).result, group.level]).toEqual([result, 7])
   expect(result.t.filter((row) => row.includes(',load,')).map((row) => Number(row.split(',')[2]))).toEqual(acknowledged)
   await Promise.all(members.map(stop))
   expect(problems).toEqual([])

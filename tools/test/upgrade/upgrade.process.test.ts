@@ -70,6 +70,21 @@ class Service implements AsyncDisposable {
     deepEqual(await member.closed, signal === 'SIGTERM' ? [0, null] : [null, signal], `${member.name} failed: ${member.stderr}`)
   }
 
+  /** Returns the levels of the database, the standalone queue and topic, and SQLite. With `upgrade`, a member first raises them. */
+  async levels(request: 'levels' | 'upgrade'): Promise<readonly number[] | undefined> {
+    const { child, reports, name } = this.running.get(0) as Member
+    const from = reports.length
+    const found = () => reports.slice(from).find((report) => report.type === 'levels')
+    child.send(request)
+    await this.until(() => (found() === undefined ? [`the levels of ${name}`] : []))
+    return found()?.levels
+  }
+
+  async killAll(): Promise<void> {
+    await Promise.all(PLACES.map((place) => this.stop(place, 'SIGKILL')))
+    rmSync(join(this.#directory, 'lock'), { force: true })
+  }
+
   /** Waits until nothing is missing. Fails at once if a process ends. */
   async until(missing: () => readonly string[]): Promise<void> {
     const deadline = performance.now() + 15_000 * TIME_FACTOR
@@ -121,6 +136,26 @@ function lost({ all }: Service, feature: Feature, found = ids(all, 'received', f
   return [...new Set(ids(all, 'acknowledged', feature)).difference(new Set(found))].map((id) => `${feature} ${id}`)
 }
 
+/** Awaits the deliveries, and crashes all processes, so that `release` finds the data only on the disks. `crashes` includes this one. */
+async function expectNoLoss(service: Service, release: 'previous' | 'current', crashes: number): Promise<void> {
+  const undelivered = (): string[] => DELIVERED.flatMap((feature) => lost(service, feature))
+  const pending = new Set(undelivered())
+  await service.until(() => undelivered().filter((id) => pending.has(id)))
+  await service.killAll()
+  for (const place of PLACES) await service.start(place, release, true)
+  const stored = () => [...service.running.values()].flatMap(({ reports }) => reports).filter((report) => report.type === 'stored')
+  await service.until(() => (stored().length < PLACES.length ? ['the stored data'] : []))
+  const locked = ids(service.all, 'acknowledged', 'lock').length
+  for (const { map, topic, standalone, rows, counter } of stored()) {
+    expect([...lost(service, 'map', map), ...lost(service, 'topic', topic)]).toEqual([])
+    expect([...lost(service, 'standalone topic', standalone), ...lost(service, 'sql', rows)]).toEqual([])
+    for (const list of [topic, standalone, rows]) expect(list).toEqual([...new Set(list)])
+    // Each killed process may have counted once without reporting it.
+    expect(counter).toBeGreaterThanOrEqual(locked)
+    expect(counter).toBeLessThanOrEqual(locked + crashes * PLACES.length)
+  }
+}
+
 vi.setConfig({ testTimeout: 90_000 * TIME_FACTOR })
 
 it('a service with a database, standalone collections and SQLite is upgraded with zones, rolled back and upgraded again under load, over TLS and QUIC', async () => {
@@ -147,24 +182,17 @@ it('a service with a database, standalone collections and SQLite is upgraded wit
     expect([client.isReady, copy.get('client'), copy.get('previous 0:0')]).toEqual([true, round, 0])
   }
   await client.close()
+  expect(await service.levels('levels')).toEqual([2, 2, 2, 6])
+  await expectNoLoss(service, 'previous', 1)
 
-  const undelivered = (): string[] => DELIVERED.flatMap((feature) => lost(service, feature))
-  const pending = new Set(undelivered())
-  await service.until(() => undelivered().filter((id) => pending.has(id)))
-
-  // After a crash of all processes, the data can only come from the disks.
-  await Promise.all(PLACES.map((place) => service.stop(place, 'SIGKILL')))
-  for (const place of PLACES) await service.start(place, 'previous', true)
-  const stored = () => all.flatMap(({ reports }) => reports).filter((report) => report.type === 'stored')
-  await service.until(() => (stored().length < PLACES.length ? ['the stored data'] : []))
-  const locked = ids(all, 'acknowledged', 'lock').length
-  for (const { map, topic, standalone, rows, counter } of stored()) {
-    expect([...lost(service, 'map', map), ...lost(service, 'topic', topic)]).toEqual([])
-    expect([...lost(service, 'standalone topic', standalone), ...lost(service, 'sql', rows)]).toEqual([])
-    for (const list of [topic, standalone, rows]) expect(list).toEqual([...new Set(list)])
-    // Each killed process may have counted once without reporting it.
-    expect(counter).toBeGreaterThanOrEqual(locked)
-    expect(counter).toBeLessThanOrEqual(locked + PLACES.length)
+  // CI raises the level in packages/raft/test/releases/level-7.test.ts, and in open-sql.net.test.ts.
+  if (sized(false, true)) {
+    await service.killAll()
+    for (const place of PLACES) await service.start(place, 'current')
+    await service.works()
+    expect(await service.levels('upgrade')).toEqual([7, 7, 7, 7])
+    await service.works()
+    await expectNoLoss(service, 'current', 2)
   }
   const calls = ids(all, 'received', 'function')
   expect(calls).toEqual([...new Set(calls)])

@@ -1,7 +1,7 @@
 import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { sleep } from '@mosaik/core'
-import { fileLog, groupKey } from '@mosaik/node'
+import { defineTopic, fileLog, groupKey } from '@mosaik/node'
 import { expect, it } from 'vitest'
 import { sqliteMachine } from '../../../../packages/sqlite/src/index.ts'
 import { temporary } from '../../../../packages/sqlite/test/support.ts'
@@ -74,6 +74,30 @@ it('mosaik group upgrade ends the way back to 0.9 for SQLite without new rules',
     await bob.group.execute(bytes)
     expect(bob.group.rulesVersion).toBe(0)
   }))
+
+it.each([
+  ['shop', (network) => network.database('shop')],
+  ['events', (network) => network.collections],
+])('mosaik group %s upgrade raises collections to level 7', (name, homeOf) =>
+  simulate(async (_, world) => {
+    let groups = { compatibleWith: '0.14' }
+    const scene = createScene((network, discovery) => world.node(network, { discovery, groups }))
+    const open = async (label) => {
+      const network = await scene.node(label)
+      const topic = homeOf(network).writer(defineTopic('events'))
+      await topic.append(label)
+      return { network, topic }
+    }
+    const ann = await open('ann')
+    groups = {}
+    const { topic } = await open('bob')
+    await ann.network.close()
+    await sleep(world.clock, 20_000)
+    expect(topic.group.level).toBe(2)
+    await scene.mosaik(`group ${name} upgrade`)
+    expect(topic.group.level).toBe(7)
+  }),
+)
 
 it('mosaik sql says how to read a group with its own machine', () =>
   simulate(async (scene, world) => {

@@ -20,6 +20,18 @@ const gauge = ({ network }, name) =>
   Number(new RegExp(`^mosaik_outbox_${name}\\{.*queue="mails".* (\\S+)$`, 'm').exec(network.metrics.text())?.[1])
 
 describe('adding', () => {
+  it('keeps a delay a duration in the queue, and a date a date', () =>
+    inShop(async ({ pod, other, replica, sql, wait, world }) => {
+      const mails = await outboxOf(pod)
+      const started = []
+      mails.work(({ data }) => void started.push(data.n))
+      await sql.batch([mails.toAdd({ n: 1 }, { delay: '30s' }), mails.toAdd({ n: 2 }, { at: world.clock.now() + 30_000 })])
+      await wait(2_000)
+      for (const { network } of [replica, pod, other]) world.stepClock(network, 40_000)
+      await wait(3_000)
+      expect(started).toEqual([2])
+    }))
+
   it('adds a job exactly if its transaction commits, through openSql, Drizzle and Kysely', () =>
     inShop(async ({ pod, sql, wait }) => {
       const mails = await outboxOf(pod)

@@ -25,4 +25,8 @@ export const REFUSALS = {
   priority: 'a priority is a number, a bigint or text',
   noNumber: 'the stored value is not a finite number',
   noSum: 'the sum is not a finite number',
+  cannotGrow: (kind: string, name: string, cause: string): string => `the ${kind} ${name} cannot grow: ${cause}`,
+  /** `cursor` is the name as JSON. */
+  laggingCursor: (cursor: string): string =>
+    `the cursor ${cursor} is over 48 MiB behind; run its consumer, remove the cursor with seek(${cursor}, undefined), or set retention.bytes to drop old entries regardless`,
 } as const

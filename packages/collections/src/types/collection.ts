@@ -55,7 +55,6 @@ export type CollectionGroup = Omit<
   | 'feed'
   | 'feedMany'
   | 'query'
-  | 'upgrade'
   | 'leadership'
   | 'quorum'
   | 'isHandingOver'

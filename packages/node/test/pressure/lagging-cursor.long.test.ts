@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { defineMap, defineTopic, defineWorkQueue } from '../../src/index.ts'
+import { sized } from '../../../../tools/test/time.ts'
 import { simWorld } from '../../src/testing/index.ts'
 
 const ENTRY = new Uint8Array(2 ** 20)
@@ -77,3 +78,53 @@ it('a cursor that has missed entries stops no append', () =>
     await topic.seek('billing', topic.end)
     expect(await appendAll(topic, 5)).toBe(5)
   }))
+
+const LARGE = new Uint8Array(15 * 2 ** 20)
+
+/** Opens the topic on two replicas, with a cursor at its start. */
+async function withTwoReplicas(where, story) {
+  await using world = simWorld({ seed: 1 })
+  const play = async () => {
+    const options = { quorum: 1, memoryLimit: '1GiB', logger: false }
+    const nodes = [await world.node('shop', options)]
+    nodes.push(await world.node('shop', { ...options, bootstrap: nodes[0].local.addresses }))
+    const homes = nodes.map((node) => (where === 'a standalone topic' ? node.collections : node.database('shop')))
+    const topics = homes.map((home) => home.writer(Events))
+    await topics[0].seek('billing', 0)
+    await topics[1].when.current()
+    await story({ world, nodes, homes, topics })
+  }
+  await world.run(play, { within: '1h' })
+}
+
+// In CI, database/levels.test.ts of collections has a database's plain append.
+it.each(['a standalone topic', 'transactions', ...sized([], ['a database'])])(
+  'replicas that append at once to %s do not overrun a cursor',
+  (where) =>
+    withTwoReplicas(where, async ({ homes, topics }) => {
+      for (let i = 0; i < 3; i++) await topics[0].append(LARGE)
+      await topics[1].when.current()
+      const append = (topic, i) =>
+        where === 'transactions' ? homes[i].transaction((tx) => tx.in(topic).append(LARGE)) : topic.append(LARGE)
+      const outcomes = await Promise.allSettled(topics.map(append))
+      expect(outcomes.filter(({ reason }) => reason)).toMatchObject([{ reason: HELD }])
+      for (const topic of topics) await topic.when.current()
+      expect(topics.map(({ start, end }) => `${start} to ${end}`)).toEqual(['0 to 4', '0 to 4'])
+    }),
+)
+
+it.each(sized(['a database'], ['a database', 'a standalone topic']))('a merge in %s keeps the entries ahead of a cursor', (where) =>
+  withTwoReplicas(where, async ({ world, nodes, topics }) => {
+    const heal = world.partition([nodes[0]], [nodes[1]])
+    for (const topic of topics) await topic.append(LARGE, { id: `first of ${topics.indexOf(topic)}`, timeout: '2m' })
+    for (const topic of [...topics, topics[0]]) await topic.append(LARGE)
+    heal()
+    while (topics.some(({ end }) => end < 5)) await world.run('1s')
+    const [topic] = topics
+    await expect(topic.append(0, { id: 'first of 0' })).rejects.toMatchObject(HELD)
+    expect(topic.start).toBe(0)
+    await topic.seek('billing', 3)
+    await topic.append(0)
+    expect(topic.start).toBe(1)
+  }),
+)

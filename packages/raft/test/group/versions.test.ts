@@ -13,7 +13,7 @@ it('a member announces its version on each bond, and takes those of the previous
   const other = await EvilMember.join(world, nodes)
   for (const bond of other.bonds) {
     await world.run(world.until(() => bond.statuses.length > 0, 'it has announced its version'))
-    expect(bond.statuses).toEqual([Uint8Array.of(9, 8, 1, 0)])
+    expect(bond.statuses).toEqual([Uint8Array.of(10, 8, 1, 0)])
     for (const status of [[4], [255], [6, ...Array.from({ length: 63 }, () => 7)]]) {
       bond.announce(Uint8Array.from(status))
       await world.run(world.pass(150))

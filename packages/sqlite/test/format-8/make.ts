@@ -29,7 +29,7 @@ async function runUntilKilled(dist: string, directory: string): Promise<void> {
   await transaction.execute(note('commit'))
   await sql.group.backup({ to: join(directory, BACKUPS.sql) })
   const backedUp = await data()
-  if (sql.group.level === 6) await delay(3_000) // a further checkpoint stores the first page sum
+  if ((sql.group.level ?? 0) >= 6) await delay(3_000) // a further checkpoint stores the first page sum
 
   await Promise.allSettled(COMMANDS.map((command) => machine.execute(command)))
   await diary.execute('tail')

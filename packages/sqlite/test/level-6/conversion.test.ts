@@ -144,7 +144,7 @@ it.each([
   for (const each of cluster.members) await cluster.restart(each)
   await cluster.pass('5s')
   await cluster.run(member.group.upgrade())
-  expect(member.group.level).toBe(6)
+  expect(member.group.level).toBe(7)
 })
 
 describe('a member of a group at level 5', { tags: ['slow'] }, () => {
@@ -196,7 +196,7 @@ describe('a member of a group at level 5', { tags: ['slow'] }, () => {
     expect(await levelAfterUpgrade(odd)).toBe(5)
     free()
     await restart()
-    expect([await levelAfterUpgrade(other), isConverted(path)]).toEqual([6, true])
+    expect([await levelAfterUpgrade(other), isConverted(path)]).toEqual([7, true])
   })
 
   it('says that it converts while it is not ready', async () => {
@@ -213,10 +213,10 @@ describe('a member of a group at level 5', { tags: ['slow'] }, () => {
   it('fetches a converted file if it cannot convert, and the group has risen without it', async () => {
     const { cluster, odd, other, path, restart, levelAfterUpgrade } = await withUnconverted()
     await cluster.pass('61m')
-    expect(other.group.level).toBe(6)
+    expect(other.group.level).toBe(7)
     const free = openElsewhere(path)
     await restart()
-    expect([await levelAfterUpgrade(other), isConverted(cluster.fileOf(odd))]).toEqual([6, true])
+    expect([await levelAfterUpgrade(other), isConverted(cluster.fileOf(odd))]).toEqual([7, true])
     expect(cluster.logged.join()).toContain('has risen before it was converted')
     free()
   })

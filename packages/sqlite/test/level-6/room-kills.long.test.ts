@@ -60,7 +60,7 @@ async function play({ add, world, wait, kill, restart }, draw) {
   expect(outcomes.filter(({ bytes }) => bytes > 0).map(({ code }) => code)).toEqual(expect.arrayContaining(['ok', 'SQLITE_FULL']))
   for (const { sql } of pods) {
     const stored = new Set(await column(sql, 'SELECT id FROM done'))
-    expect([sql.group.level, idsWith('ok').filter((id) => !stored.has(id))]).toEqual([6, []])
+    expect([sql.group.level, idsWith('ok').filter((id) => !stored.has(id))]).toEqual([7, []])
     expect(idsWith('SQLITE_FULL').filter((id) => stored.has(id))).toEqual([])
   }
 }

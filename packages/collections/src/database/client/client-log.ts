@@ -1,5 +1,5 @@
 import { type CanonicalValue, createWatch, type Endpoint, type GroupId, MosaikError, type PeerId, type WatchSource } from '@mosaik/core'
-import { check, deadline } from '@mosaik/core/internal'
+import { abortable, check, deadline } from '@mosaik/core/internal'
 import type { CallOptions, LineageId } from '@mosaik/raft'
 import type { FeedSink, GroupClient } from '@mosaik/raft/internal'
 import { type ClientSide, type CollectionLog, type Execution, GatheringLog, type LocalPart, retryTransient } from '../../host/log.ts'
@@ -256,5 +256,9 @@ function viewOf(client: GroupClient): CollectionGroup {
     events: (options) => client.events(options),
     transferLeadership: (peer) => client.steer('transfer', peer),
     recover: () => client.steer('recover'),
+    upgrade: async (options) => {
+      options?.signal?.throwIfAborted()
+      await abortable(client.steer('upgrade'), options?.signal)
+    },
   }
 }

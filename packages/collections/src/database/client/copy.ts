@@ -97,7 +97,8 @@ export function replaceLeases({ time: { leases } }: DatabaseState, list: Leases,
   for (const [id, lease] of list) leases.set(id, lease, 0)
 }
 
-export function adoptShared(state: DatabaseState, [token, attempt, holds, tickId, now, gate]: Shared): void {
+export function adoptShared(state: DatabaseState, [token, attempt, holds, tickId, now, gate, level = 0]: Shared): void {
+  state.level = level
   state.token = token
   state.attempt = attempt
   state.holds = holds

@@ -16,12 +16,21 @@ interface Kept extends Recorded {
   readonly until: number
 }
 
+interface Span {
+  /** Index after which the collection has been recorded. */
+  readonly after: number
+  /** Monotonic time until which it is recorded. */
+  until: number
+  /** Index of the last command that has moved a job's start to its date. */
+  redatedAt?: number
+}
+
 /** The latest changes of the collections that any client copies, so that a client can continue its copies at any replica. */
 export class RecentRecords {
   readonly #records = createFifo<Kept>()
   readonly #slabs = createSlabAllocator()
-  /** For each recorded collection, the index after which it has been recorded, and the monotonic time until which it is. */
-  readonly #spans = new Map<string, { readonly after: number; until: number }>()
+  /** The recorded collections. */
+  readonly #spans = new Map<string, Span>()
   #bytes = 0
   /** No record after this index has been forgotten. */
   #floor = 0
@@ -55,6 +64,11 @@ export class RecentRecords {
     for (this.#bytes += bytes.length + KEPT_BYTES.each; this.#bytes > KEPT_BYTES.total;) this.#forgetOldest()
   }
 
+  noteRedated(identity: string, index: number): void {
+    const span = this.#spans.get(identity)
+    if (span !== undefined) span.redatedAt = index
+  }
+
   #forgetOldest(): void {
     const oldest = this.#records.shift() as Kept
     this.#bytes -= oldest.bytes.length + KEPT_BYTES.each
@@ -69,11 +83,12 @@ export class RecentRecords {
     for (const [identity, { until }] of this.#spans) this.#spans.set(identity, { after: index, until })
   }
 
-  /** Returns the records of these collections after `index`, or undefined if some are missing. */
-  after(index: number, identities: ReadonlySet<string>): Recorded[] | undefined {
+  /** Returns the records of these collections after `index`, or undefined if some are missing or the client cannot follow them. */
+  after(index: number, identities: ReadonlySet<string>, knowsDates: boolean = true): Recorded[] | undefined {
     if (identities.size === 0) return []
     if (index < this.#floor || identities.values().some((identity) => index < (this.#spans.get(identity)?.after ?? Infinity)))
       return undefined
+    if (!knowsDates && identities.values().some((identity) => index < (this.#spans.get(identity)?.redatedAt ?? 0))) return undefined
     const found: Recorded[] = []
     for (let left = this.#records.length; left > 0; left--) {
       const record = this.#records.shift() as Kept

@@ -5,8 +5,16 @@ import type { LeaseRecord } from '../../machine/time/timekeeper.ts'
 // The messages of a database's feed. docs/protocol/clients.md describes them. A client numbers its subscriptions, so that it can
 // ignore what is still on its way for one that it has ended.
 
-/** What the collections of a database share, and their commands read. */
-export type Shared = readonly [token: number, attempt: number, holds: number, tickId: number, now: number, gate: GateDecision | null]
+/** What the collections of a database share, and their commands read. A replica of release 0.14 sends no `level`. */
+export type Shared = readonly [
+  token: number,
+  attempt: number,
+  holds: number,
+  tickId: number,
+  now: number,
+  gate: GateDecision | null,
+  level?: number,
+]
 export type Leases = readonly (readonly [id: string, lease: LeaseRecord])[]
 
 /** A change to a collection that a client copies. */

@@ -9,6 +9,14 @@ export const TICK_COLLECTIONS = 256
 /** A collection's `Slot.serial`, and the result of its `Timekeeper.seen`. */
 export type Seen = readonly [collection: number, serial: number, end: number]
 
+interface Listing {
+  /** The collection's key in `#due`, and in `#dated` if it is there. */
+  readonly order: string
+  readonly dateOrder: string | undefined
+  readonly serial: number
+  readonly waiting: number
+}
+
 /**
  * An index of the collections that need a tick, so that a tick costs nothing for the others. It presents their timers to the
  * `TickDriver` as one `TimeView`. The index is derived from the timers, and is brought up to date when it is next read.
@@ -18,9 +26,11 @@ export class Agenda implements TimeView {
   /** The collections that have changed since the index was last read. */
   readonly #stale = new Set<Slot>()
   /** What the index holds for each collection, so that it can be removed again. */
-  readonly #listed = new Map<Slot, { readonly order: string; readonly serial: number; readonly waiting: number }>()
+  readonly #listed = new Map<Slot, Listing>()
   /** The listed collections, by the due time of their next timer and then by serial. */
   readonly #due = createKeyTree<Slot>()
+  /** The listed collections that have a `Timekeeper.nextDate`, by that time and then by serial. */
+  readonly #dated = createKeyTree<Slot>()
   /** The collections with timers or ages that no tick has started, by serial, in the order in which they began to wait. */
   readonly #unstarted = new Map<number, Slot>()
   /** Each collection's `Timekeeper.periods` when it last had timers or ages to start. */
@@ -44,6 +54,13 @@ export class Agenda implements TimeView {
   /** The collection that is due first. */
   get first(): Slot | undefined {
     return this.#current.#due.first()
+  }
+  /** The earliest `Timekeeper.nextDate`. */
+  get nextDate(): number {
+    return this.firstDated?.machine.time?.nextDate ?? Infinity
+  }
+  get firstDated(): Slot | undefined {
+    return this.#current.#dated.first()
   }
   /** Number of timers that wait for a tick to start them. It is above `TICK_LIMIT` whenever one tick cannot start all timers. */
   get waiting(): number {
@@ -97,21 +114,24 @@ export class Agenda implements TimeView {
     if (listed === undefined) return
     this.#listed.delete(slot)
     this.#due.delete(listed.order)
+    if (listed.dateOrder !== undefined) this.#dated.delete(listed.dateOrder)
     this.#waiting -= listed.waiting
     if (listed.serial !== slot.serial || !hasUnstarted(slot)) this.#unstarted.delete(listed.serial)
   }
 
   #list(slot: Slot): void {
     const { serial, machine } = slot
-    const { nextDue, waiting, periods } = machine.time as Timekeeper
+    const { nextDue, nextDate, waiting, periods } = machine.time as Timekeeper
     if (hasUnstarted(slot)) {
       this.#unstarted.set(serial, slot)
       if (this.#counted.get(slot) !== periods) this.#periods++
       this.#counted.set(slot, periods)
     } else if (nextDue === Infinity) return
     const order = numberText(nextDue) + numberText(serial)
-    this.#listed.set(slot, { order, serial, waiting })
+    const dateOrder = nextDate === Infinity ? undefined : numberText(nextDate) + numberText(serial)
+    this.#listed.set(slot, { order, dateOrder, serial, waiting })
     this.#due.set(order, slot)
+    if (dateOrder !== undefined) this.#dated.set(dateOrder, slot)
     this.#waiting += waiting
   }
 }

@@ -44,6 +44,13 @@ export interface TimeHooks {
   /** Called with the leader's wall time before a tick fires timers. Only the ticks of a kind with this hook carry it, from level 2 on. */
   ticking?(wall: number): void
   readonly aging?: Aging
+  /** Given if timers stand for dates on the leader's wall clock, which may pass long before those timers fire. */
+  readonly dates?: {
+    /** Returns the wall time from which `pass` has work to do, or `Infinity`. */
+    next(): number
+    /** Called with the leader's wall time after a tick has fired timers. */
+    pass(wall: number): void
+  }
 }
 
 /** The argument of a command that names a lease. A lease's id has 16 hex digits. */
@@ -136,6 +143,11 @@ export class Timekeeper {
     return Math.min(this.timers.nextDue, this.ages?.nextDue ?? Infinity)
   }
 
+  /** Wall time from which a tick has work to do although no timer is due, or `Infinity`. */
+  get nextDate(): number {
+    return this.#hooks.dates?.next() ?? Infinity
+  }
+
   /** Declares the commands of time and leases. `term` returns the term of the entry that is being applied. */
   methods(term: () => number): Record<string, Method> {
     const [lease, count, wall] = [leaseArgument(), countArgument, countArgument('wall')]
@@ -217,6 +229,7 @@ export class Timekeeper {
       if (timer === undefined) break
       this.#hooks.timerFired?.(timer.key, timer.due as number)
     }
+    if (wall !== undefined) this.#hooks.dates?.pass(wall)
     this.ages?.tick(this.now, end, TICK_LIMIT)
     return true
   }
