@@ -19,6 +19,14 @@ export function usesClients(seed: string): boolean {
   return usesDatabase(seed) && Number(seed) >= FIRST_CLIENT_SEED && Number(seed) % 8 < 4
 }
 
+/** The first seed of `topic` with a burst of large appends, and of `jobs` with dates. Tests and mutations have recorded lower ones. */
+export const FIRST_BURST_SEED = 50_001
+
+/** Whether a seed of those worlds has them, and further steps of the clocks. 50 consecutive seeds of every 250 do. */
+export function hasBurstsAndDates(seed: string): boolean {
+  return Number(seed) >= FIRST_BURST_SEED && (Number(seed) - FIRST_BURST_SEED) % 250 < 50
+}
+
 /** Whether a seed of `groups` has nodes that join with `copy: false`. The first 50 of every 150 seeds do, unless they only resize. */
 export function usesGroupClients(seed: string): boolean {
   if (hasRestores(seed)) return false

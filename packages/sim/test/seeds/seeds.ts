@@ -54,13 +54,17 @@ const SITUATIONS: Partial<Record<WorldName, Record<string, string[]>>> = {
   },
   collections: { 5097: ['copies compared'] },
   map: { 1098: ['leased entries inserted again'], 1579: ['watches continued'] },
-  jobs: { 2083: ['jobs that ran in two lineages'], 3179: ['merges'], 7024: ['blocking handlers'] },
+  jobs: { 2083: ['jobs that ran in two lineages'], 3179: ['merges'], 7024: ['blocking handlers'], 50001: ['starts at a date'] },
   database: {
     5259: ['forks'],
     7586: ['pauses', 'merges'],
     10001: ['clients that start again', 'read loops that reject', 'writes that a merge has brought back'],
   },
-  topic: { 5001: ['clients with copies', 'clients without copies'], 7153: ['merges', 'killed leaders'] },
+  topic: {
+    5001: ['clients with copies', 'clients without copies'],
+    7153: ['merges', 'killed leaders'],
+    50001: ['appends refused for a cursor'],
+  },
   operations: { 2893: ['closes during a merge'], 30010: ['sides that have waited'], 30036: ['firewalled pods'] },
   releases: {
     108: ['restarts by the liveness probe'],

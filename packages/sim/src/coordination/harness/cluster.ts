@@ -40,6 +40,8 @@ export interface KindWorkload<Handle extends Collection<unknown> = Collection<un
   stateOf(handle: Handle): unknown
   /** Checks the final state. */
   conclude?(member: CoordinationMember<Handle>): void
+  /** Plays a scene that is too expensive to meet the faults. All processes run, and close afterwards. */
+  finale?(members: readonly CoordinationMember<Handle>[]): Promise<void>
 }
 
 /** Starts and ends the processes, and tells `Interruptions` how the group is doing. */

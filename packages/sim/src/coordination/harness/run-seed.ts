@@ -1,5 +1,5 @@
 import { createDraw } from '../../draw.ts'
-import { usesClients, usesDatabase } from '../../form.ts'
+import { hasBurstsAndDates, usesClients, usesDatabase } from '../../form.ts'
 import { describePlan } from '../../operations/plan.ts'
 import type { RunOptions, SeedOutcome, WorldName } from '../../outcome.ts'
 import { CoordinationCluster, type KindWorkload } from './cluster.ts'
@@ -33,6 +33,7 @@ export function seedRunnerOf<Rule extends string, Count extends string>(
       kind.shape ?? (usesClients(seed) ? 'clients' : 'replicas'),
     )
     run.isInDatabase = kind.needsDatabase === true || usesDatabase(seed)
+    run.hasBurstsAndDates = (kind.name === 'topic' || kind.name === 'jobs') && hasBurstsAndDates(seed)
     const workload = kind.createWorkload(run)
     const cluster = new CoordinationCluster(run, workload)
     return run.play(kind.name, seed, [describePlan(run.plan)], () => play(run, cluster, workload))
@@ -47,7 +48,7 @@ async function play(run: CoordinationRun, cluster: CoordinationCluster, workload
   run.every(CHECK_MS, () => cluster.observe())
   await operator.converge()
   let healedInMs = 0
-  for (const episode of episodes) {
+  for (const episode of run.hasBurstsAndDates ? (['step', 'step', ...episodes] as const) : episodes) {
     // A new member votes after 10 s. The longest wait lets faults meet a group in which all members do.
     await run.pass(run.draw.pick([1_000, 4_000, 11_000]))
     await run.until(() => workload.isReady?.() ?? true, DRAIN_MS)
@@ -68,6 +69,7 @@ async function play(run: CoordinationRun, cluster: CoordinationCluster, workload
   await operator.converge()
   workload.conclude?.(first)
   await run.rest(cluster.members.map(({ handle }) => handle.group))
+  await workload.finale?.(cluster.members)
   await Promise.all(cluster.members.map((member) => cluster.close(member)))
   return healedInMs
 }

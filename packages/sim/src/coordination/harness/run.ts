@@ -67,6 +67,8 @@ export class CoordinationRun<Rule extends string = never, Count extends string =
   /** Whether the clients still begin new work. */
   isWorking = true
   isInDatabase = false
+  /** See `hasBurstsAndDates`. */
+  hasBurstsAndDates = false
   /** The largest error that any wall clock has had, in ms. */
   clockErrorMs = 0
 

@@ -29,7 +29,13 @@ export type JobsMember = CoordinationMember<ScriptQueue>
 /** What the clients and the handlers know of one job. All times are virtual ms, and `Infinity` means not yet. */
 export interface JobRecord {
   readonly id: string
-  readonly options: { readonly attempts: number; readonly priority: number; readonly delay: number; readonly key?: string }
+  readonly options: {
+    readonly attempts: number
+    readonly priority: number
+    readonly delay: number
+    readonly key?: string
+    readonly at?: number
+  }
   /** The first call of `add`, and its first return. */
   readonly calledAt: number
   addedAt: number

@@ -204,6 +204,7 @@ export class StateOracle {
     if (staysCompleted && completedAt < run.now - interruptions.slackMs && interruptions.isSteadyFor(2 * CATCH_UP_MS))
       run.violate('completed-once', `${text()}, but was completed`)
     if (state === 'delayed') {
+      if (attempt === 0 && options.at !== undefined) return // `DateOracle` judges it
       const ms = attempt === 0 ? Math.max(options.delay, POSTPONE_MS) : backoffOf(retries > 0 ? options.attempts : attempt)
       if (interruptions.isOverdue(at, ms)) run.violate('at-most-1s-late', `${text()}, instead of ${ms} ms`)
     } else if (state === 'waiting') {

@@ -3,6 +3,7 @@ import type { Opener } from '../../form.ts'
 import type { KindWorkload } from '../harness/cluster.ts'
 import type { CoordinationWorld } from '../harness/run-seed.ts'
 import { LONG_CLOSE_MS } from '../harness/plan.ts'
+import { DateOracle } from './date-oracle.ts'
 import { BACKOFF_MS, createJobRecord, EVERY_MS, POSTPONE_MS, SCHEDULED_ATTEMPTS } from './records.ts'
 import type { ScriptQueue, JobRecord, JobScript, JobsMember } from './records.ts'
 import { JOB_COUNTS, JOB_RULES, type JobsRun } from './rules.ts'
@@ -10,6 +11,8 @@ import { RunOracle, type WorkerRecord } from './run-oracle.ts'
 import { StateOracle } from './state-oracle.ts'
 
 const SMALL_CAPACITY = 10
+/** Distances of the jobs' dates from the true time, in ms. */
+const DATES_MS = [-5_000, 0, 1_000, 4_000, 4_000, 15_000, 25_000]
 
 const SCHEDULED: JobScript = { ms: 500, failures: 0, isFatal: false, isScheduled: true }
 
@@ -22,6 +25,7 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
   readonly #added: JobRecord[] = []
   readonly #runs: RunOracle
   readonly #states: StateOracle
+  readonly #dates: DateOracle
   /** The calls of `result` that have not ended. */
   readonly #waits = new Set<{ readonly member: JobsMember; readonly id: string }>()
   /** The closing workers whose handlers outlast a lease, so that a job which they keep becomes overdue. */
@@ -33,6 +37,7 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
     this.#capacity = run.draw.pick([SMALL_CAPACITY, 100_000, 100_000])
     this.#runs = new RunOracle(run, this.#jobs)
     this.#states = new StateOracle(run, this.#jobs, this.#capacity)
+    this.#dates = new DateOracle(run)
     run.log(`capacity: ${this.#capacity}`)
   }
 
@@ -48,6 +53,7 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
   start(member: JobsMember): void {
     const { handle, draw } = member
     if (member.hasCopy) this.#states.start(member)
+    this.#dates.start(member)
     this.#work(member)
     member.repeat(3_500, () => Promise.all(Array.from({ length: draw.pick([1, 1, 4]) }, () => this.#add(member))))
     if (member.hasCopy) member.repeat(5_000, () => this.#tidy(member))
@@ -60,6 +66,7 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
   check(members: readonly JobsMember[]): void {
     const reader = members.find(({ isServed }) => isServed)
     this.#runs.check()
+    this.#dates.check(members)
     this.#states.check(members, reader, this.#runs)
   }
 
@@ -124,6 +131,7 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
   async #handle(worker: WorkerRecord, job: RunningJob<JobScript>): Promise<number> {
     const { ms, failures, isFatal } = job.data
     const run = this.#runs.started(worker, job)
+    this.#dates.started(run)
     if (ms > 1_000) job.progress(job.attempt)
     if (job.data.isHarmful === true) worker.member.endpoint.clock.after(0, () => this.#harm?.(worker.member, job.attempt))
     await worker.member.sleep(ms, job.signal)
@@ -145,11 +153,13 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
     const last = this.#added.at(-1)
     const job = last !== undefined && last.removingAt === Infinity && draw.chance(0.1) ? last : this.#createJob(member)
     const { id, options, addedAt } = job
+    const { delay, ...withoutDelay } = options
+    const timing = options.at === undefined ? { ...withoutDelay, delay } : withoutDelay
     const ms = Math.round(draw.around(draw.pick([20, 600, 600, 3_000])))
     const script = { ms, failures: draw.pick([0, 0, 0, 0, 0, 1, 1, 2]), isFatal: draw.chance(0.15), isScheduled: false }
     run.count(++job.adds > 1 ? 'repeated ids' : 'jobs')
     const what = `add(${id}, ${JSON.stringify({ ...script, ...options })})`
-    const end = await member.call(what, () => handle.add(script, { id, ...options }), this.#mayFill)
+    const end = await member.call(what, () => handle.add(script, { id, ...timing }), this.#mayFill)
     if (end.type !== 'returned') return
     if (end.value.result && addedAt !== Infinity && job.removingAt === Infinity && !run.interruptions.hasForkedSince(addedAt))
       run.violate('jobs-stay', `${id} was added twice`)
@@ -164,7 +174,10 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
       delay: draw.pick([0, 0, 0, 0, 500, 4_000, 15_000]),
     }
     const key = options.delay < 4_000 && draw.chance(0.3) ? { key: `key ${draw.int(1, 2)}` } : {}
-    const job = createJobRecord(`job ${this.#added.length}`, { ...options, ...key }, this.#run.now)
+    const isDated = this.#run.hasBurstsAndDates && draw.chance(0.5)
+    const date = isDated && { delay: 0, at: Math.round(this.#run.world.clock.now()) + draw.pick(DATES_MS) }
+    const job = createJobRecord(`job ${this.#added.length}`, { ...options, ...(date || key) }, this.#run.now)
+    this.#dates.add(job)
     this.#added.push(job)
     this.#jobs.set(job.id, job)
     return job

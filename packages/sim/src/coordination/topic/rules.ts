@@ -9,6 +9,7 @@ export const TOPIC_RULES = {
   'retention-holds': 'entries go while a limit is exceeded: never early, and at most 1 s late (Retention)',
   'consumers-skip-nothing': 'a cursor gets every entry at least once and in order, also across a merge (TopicWriter.consume)',
   'repeats-have-reasons': 'an entry comes again only after a throw, a seek, a lost lease or a merge (TopicWriter.consume)',
+  'cursors-are-not-overrun': 'the default limit refuses appends, and drops no entry ahead of a cursor (TopicOptions.retention)',
   'cursors-advance': 'one consumer of a cursor is active, and stores the cursor within 1 s (TopicWriter.consume)',
 } as const
 
@@ -26,6 +27,8 @@ export const TOPIC_COUNTS = [
   'deliveries repeated after a fault',
   'cursors handed over',
   'seeks',
+  'bursts of large appends',
+  'appends refused for a cursor',
   ...HOLDING_COUNTS,
 ] as const
 

@@ -3,6 +3,7 @@ import type { Opener } from '../../form.ts'
 import type { KindWorkload } from '../harness/cluster.ts'
 import { HoldingOracle } from '../harness/holdings.ts'
 import type { CoordinationWorld } from '../harness/run-seed.ts'
+import { playLargeAppends } from './burst.ts'
 import { CursorOracle } from './cursor-oracle.ts'
 import { LogOracle, type TopicMember, type TopicRetention } from './log-oracle.ts'
 import { TOPIC_COUNTS, TOPIC_RULES, type TopicRun } from './rules.ts'
@@ -62,6 +63,10 @@ class TopicWorkload implements KindWorkload<TopicWriter<number>> {
     const values = [...handle.snapshot()]
     this.#log.conclude(values)
     for (const cursor of this.#cursors) cursor.conclude(values)
+  }
+
+  async finale(members: readonly TopicMember[]): Promise<void> {
+    if (this.#run.hasBurstsAndDates) await playLargeAppends(this.#run, members)
   }
 
   /** Appends a new value. A value with an id is sometimes appended again, as a client does that retries. */
