@@ -117,14 +117,14 @@ export class DatabaseProcedures {
 
   #includes(lineage: LineageId | null, index: number): boolean {
     const { log } = this.#host
-    return log.client?.hasCopies === false || (lineage === log.lineage && index <= log.applied)
+    return log.client?.hasCopies === false || (lineage === log.lineage && index <= log.applied && !log.isEarly)
   }
 
   #catchUp(lineage: LineageId | null, index: number, signal: AbortSignal): Promise<unknown> | undefined {
     const { log, root } = this.#host
     if (this.#includes(lineage, index)) return undefined
     // A client gets a frame at once only if it asks for one.
-    if (log.client !== undefined || lineage !== log.lineage) return log.read({ signal })
+    if (log.client !== undefined || lineage !== log.lineage || log.isEarly) return log.read({ signal })
     return root.until(() => lineage !== log.lineage || index <= log.applied, { signal })
   }
 
@@ -151,6 +151,7 @@ export class DatabaseProcedures {
     let handler: ReturnType<Starter> | undefined
     const run = async (request: CanonicalValue, signal: AbortSignal): Promise<CanonicalValue> => {
       try {
+        if (root.isEarly) await root.untilLoaded({ signal })
         if (ended.aborted) throw closedError('the database')
         handler ??= this.bound.get(name)?.(node) ?? (DEFINED.get(name) as Starter)(this.#db, node)
         const reply = await handler(request, signal)

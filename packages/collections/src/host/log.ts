@@ -95,10 +95,17 @@ export interface CollectionLog {
   readonly isOnline: boolean
   /** Whether a strong read has succeeded since the log came online, so that the state is not an old one. */
   readonly isCaughtUp: boolean
+  /**
+   * Whether this member's state may lack writes from before it joined. That ends for good with its first completed command or strong
+   * read, or with `allowReads`. Always false on a client, which tracks each copy by itself.
+   */
+  readonly isEarly: boolean
+  /** Ends `isEarly`. */
+  allowReads(): void
   /** What the log waits for while it is offline, for error messages. */
   readonly missing: string | undefined
   /**
-   * Changes after each batch of applied entries, and when the leader, the lineage or `isCaughtUp` changes. It closes
+   * Changes after each batch of applied entries, and when the leader, the lineage, `isCaughtUp` or `isEarly` changes. It closes
    * with the error that ends the log.
    */
   readonly wakeups: WatchSource<number>

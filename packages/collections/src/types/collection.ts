@@ -75,10 +75,10 @@ export interface CollectionConditions {
    * linearizable. It takes a round trip to a majority, and rejects with `ERR_OFFLINE` after `timeout` (default 15 s).
    */
   current(options?: CallOptions): Promise<void>
-  /** Resolves when `version` next changes. */
+  /** Resolves when `version` next changes, but not before the collection can be read. */
   updated(options?: WaitOptions): Promise<void>
   /**
-   * Resolves when this replica includes every write up to `version`.
+   * Resolves when this replica includes every write up to `version`. Local reads then work, even if the replica has yet to catch up.
    *
    * `version` may come from an earlier lineage (an earlier history of the group). The outcome then depends on what
    * became of that lineage:
@@ -99,7 +99,7 @@ export interface Collection<S, C extends Change = Change> extends AsyncDisposabl
   readonly version: Version
   /**
    * True if writes can reach a leader and this replica has caught up (see `when.online`). While it is false, reads
-   * return the last known state and writes wait.
+   * return the last known state and writes wait. In a database, reads throw `ERR_OFFLINE` until this node has first caught up.
    */
   readonly isOnline: boolean
   readonly group: CollectionGroup
@@ -112,12 +112,13 @@ export interface Collection<S, C extends Change = Change> extends AsyncDisposabl
   /**
    * Yields every change in order, from this call on. A reader that falls more than 4 096 changes behind gets `lagged`,
    * followed by the newest changes. The iteration ends when the collection ends. If the signal aborts, the iteration
-   * rejects with `signal.reason`.
+   * rejects with `signal.reason`. It yields nothing before the collection can be read.
    */
   changes(options?: WaitOptions): AsyncIterable<C>
   /**
    * Calls `listener` synchronously after each batch of changes, when `isOnline` changes, and at times without either. It is cheaper
-   * than `changes` for a caller that reads the state anyway. Returns a function that removes the listener.
+   * than `changes` for a caller that reads the state anyway. The first call waits until the collection can be read. Returns a
+   * function that removes the listener.
    */
   listen(listener: () => void): () => void
   /**

@@ -252,8 +252,8 @@ export const FLEET_FAULTS: readonly Fault[] = [
   {
     name: 'excused-members-read-old-states',
     file: 'raft/src/driver/member/excuse.ts',
-    find: 'if (!this.#wasExcused ||',
-    replacement: 'if (true ||',
+    find: 'return this.#wasExcused',
+    replacement: 'return false',
     invariant: 'ready-reads-are-current',
     seed: 30033,
   },

@@ -27,6 +27,7 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
   readonly id: GroupId
   readonly group = undefined
   readonly client: ClientSide = this
+  readonly isEarly = false
   readonly wakeups: WatchSource<number> = createWatch(0)
   readonly view: CollectionGroup
   readonly #init: ClientLogInit
@@ -129,6 +130,8 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
   get now(): number {
     return this.#holdings.now
   }
+
+  allowReads(): void {}
 
   open(slot: Slot, wantsCopy: boolean): LocalPart {
     return this.#holdings.open(slot, wantsCopy)
