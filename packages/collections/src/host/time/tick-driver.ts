@@ -1,4 +1,5 @@
 import { Alarm } from '@mosaik/core/internal'
+import { labelOfTick } from '../../machine/time/tick-id.ts'
 import type { Timekeeper, TimeView } from '../../machine/time/timekeeper.ts'
 import type { CollectionCommand } from '../../machine/types.ts'
 import {
@@ -67,6 +68,12 @@ export class TickDriver {
   get now(): number {
     const { id, at } = this.#state.last
     return this.#time.now + (this.#time.tickId === id ? this.#replica.clock.monotonic() - at : 0)
+  }
+
+  /** The replicated time if this member's wall clock agrees with that of the last tick's sender, ms. Undefined if the tick has none. */
+  get nowByWallClock(): number | undefined {
+    const wall = labelOfTick(this.#time.tickId)?.wall
+    return wall === undefined || wall === 0 ? undefined : this.#time.now + this.#replica.clock.now() - wall
   }
 
   /** Sends a tick if this member leads and a timer is set, so that a restart loses no time. Never rejects. */

@@ -172,6 +172,13 @@ export class SortedTree<V> {
     }
   }
 
+  /** Returns the number of keys below `before`. It visits each leaf that has such keys, but not the keys themselves. */
+  countBelow(before: string): number {
+    let count = 0
+    for (const leaf of leavesDown(this.#root, before)) count += count === 0 ? leaf.lowerBound(before) : leaf.keys.length
+    return count
+  }
+
   /** Like `entries`, but yields whole leaves, each with the index of its first entry in range. */
   *leaves(from?: string): Generator<readonly [leaf: Pick<TreeNode<V>, 'keys' | 'values'>, first: number], undefined> {
     let first = from

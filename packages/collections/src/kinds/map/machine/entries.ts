@@ -46,7 +46,7 @@ const EVICTION_STEP = 4_096
  * The state of a Map's replica. Every write goes through its methods, which keep the stamps, counters, lifetimes and
  * history consistent with the entries. They take keys that are encoded by `keyText`, and values in their stored form.
  */
-export class MapEntries<K, V> extends TreeMap<K, V> {
+export class MapEntries<K, V> extends TreeMap<K, V, RecordTree<Stored<V>>> {
   /** For the numbers that were incremented, which session has added what. Empty while the state has no stamps. */
   counters: KeyTree<MapCounter> = createKeyTree()
   leased: LeasedKeys = new LeasedKeys()

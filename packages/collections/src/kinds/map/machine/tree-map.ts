@@ -5,16 +5,25 @@ import { MapView } from '../../../logic/structures/map-view.ts'
 import type { Element } from '../../../logic/values/element.ts'
 import type { Stored, StoredElement } from '../../../logic/values/stored.ts'
 
+/** What the reads of a Map need of a `RecordTree`. */
+export interface ReadableTree<V> extends Pick<RecordTree<V>, 'size' | 'has' | 'get'> {
+  clone(): ReadableTree<V>
+  keys(): Iterable<string>
+  values(): Iterable<V>
+  entries(from?: string): Iterable<[key: string, value: V]>
+  entriesDown(before: string): Iterable<[key: string, value: V]>
+}
+
 /**
  * The readable state of a Map, in the order of the keys' encoded bytes. An iterator sees the state at the time of its creation, regardless of
  * later writes.
  */
-export class TreeMap<K, V> extends MapView<K, V> {
-  tree: RecordTree<Stored<V>>
+export class TreeMap<K, V, Tree extends ReadableTree<Stored<V>> = ReadableTree<Stored<V>>> extends MapView<K, V> {
+  tree: Tree
   readonly #key: Element<K>
   readonly #value: StoredElement<V>
 
-  constructor(tree: RecordTree<Stored<V>>, key: Element<K>, value: StoredElement<V>) {
+  constructor(tree: Tree, key: Element<K>, value: StoredElement<V>) {
     super()
     this.tree = tree
     this.#key = key
@@ -52,20 +61,24 @@ export class TreeMap<K, V> extends MapView<K, V> {
   }
 }
 
-function* keysOf<K, V>(tree: RecordTree<Stored<V>>, key: Element<K>): Generator<K, undefined> {
+function* keysOf<K, V>(tree: ReadableTree<Stored<V>>, key: Element<K>): Generator<K, undefined> {
   for (const text of tree.keys()) yield key.valueOf(keyOfText(text))
 }
 
-function* valuesOf<V>(tree: RecordTree<Stored<V>>, value: StoredElement<V>): Generator<V, undefined> {
+function* valuesOf<V>(tree: ReadableTree<Stored<V>>, value: StoredElement<V>): Generator<V, undefined> {
   for (const each of tree.values()) yield value.copy(each)
 }
 
-function* entriesOf<K, V>(tree: RecordTree<Stored<V>>, key: Element<K>, value: StoredElement<V>): Generator<[K, V], undefined> {
+function* entriesOf<K, V>(tree: ReadableTree<Stored<V>>, key: Element<K>, value: StoredElement<V>): Generator<[K, V], undefined> {
   for (const [text, each] of tree.entries()) yield [key.valueOf(keyOfText(text)), value.copy(each)]
 }
 
 /** Yields the stored entries of an interval. The tree must not be modified meanwhile. */
-export function* within<V>(tree: RecordTree<V>, { from, to }: KeyInterval, isReverse: boolean = false): Generator<[string, V], undefined> {
+export function* within<V>(
+  tree: ReadableTree<V>,
+  { from, to }: KeyInterval,
+  isReverse: boolean = false,
+): Generator<[string, V], undefined> {
   for (const entry of isReverse ? tree.entriesDown(to) : tree.entries(from)) {
     if (entry[0] < from || entry[0] >= to) return
     yield entry
