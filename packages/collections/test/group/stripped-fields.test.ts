@@ -1,7 +1,7 @@
 import { format } from 'node:util'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
-import { defineMap } from '../../src/index.ts'
+import { defineCell, defineMap, definePriorityQueue } from '../../src/index.ts'
 import { CollectionWorld } from './world.ts'
 
 const STORED = { visits: 1, address: '1 Main Street', carts: [{ item: 'tea' }, { item: 'cups', note: 'fragile' }] }
@@ -35,4 +35,37 @@ it.each([
   }
   expect(warnings).toEqual(Array(count).fill(expect.stringMatching(/strips a stored field from an entry of the Map users/)))
   expect(warnings.join()).not.toMatch(/Main Street|fragile/)
+})
+
+const EXCHANGES = {
+  Map: [
+    (value) => defineMap('users', { value }),
+    (map, ...values) => map.compareExchange('ann', ...values),
+    (map) => map.set('ann', STORED),
+  ],
+  Cell: [(value) => defineCell('users', value), (cell, ...values) => cell.compareExchange(...values), (cell) => cell.set(STORED)],
+  PriorityQueue: [
+    (value) => definePriorityQueue('users', { value }),
+    (queue, ...values) => queue.compareExchangeValue('ann', ...values),
+    (queue) => queue.insert(1, 'ann', STORED),
+  ],
+}
+
+it.each(Object.keys(EXCHANGES))('a compareExchange of a %s warns only if it loses a stored field', async (kind) => {
+  const [define, exchange, store] = EXCHANGES[kind]
+  await using world = new CollectionWorld('stripped')
+  const warnings = []
+  const warn = (...parts) => void warnings.push(format(...parts))
+  const nodes = [await world.node(), await world.node({ logger: { debug() {}, info() {}, warn, error: warn } })]
+  const [newer, older] = nodes.map(({ collections }, i) => collections.database('shop').writer(define(i === 0 ? undefined : STRIPS)))
+  await world.together(newer, older)
+  const warningsOf = async (expected, next) => {
+    await world.run(older.when.reaches(store(newer)))
+    return [(await world.run(exchange(older, expected, next))).result, warnings.length]
+  }
+  expect(await warningsOf(STORED, WITHOUT_ADDRESS)).toEqual([true, 0])
+  expect(await warningsOf(STORED, { ...WITHOUT_ADDRESS, role: 'admin' })).toEqual([true, 0])
+  expect(await warningsOf({ ...STORED, visits: 7 }, STORED)).toEqual([false, 0])
+  expect(await warningsOf(STORED, { ...STORED, visits: 2 })).toEqual([true, 1])
+  expect(warnings[0]).toMatch(/strips a stored field from a value of the collection users in a compareExchange/)
 })

@@ -4,6 +4,7 @@ import type {
   PriorityEntry, PriorityQueueChange, PriorityQueueReader, PriorityQueueWriter, PriorityRange, Write,
 } from '../../types/index.ts' // prettier-ignore
 import { CollectionHandle } from '../../host/handle.ts'
+import { warningIfStripped } from '../../host/stripped-fields.ts'
 
 export class PriorityQueueReaderHandle<P, K, V>
   extends CollectionHandle<
@@ -66,7 +67,8 @@ export class PriorityQueueWriterHandle<P, K, V> extends PriorityQueueReaderHandl
     return this.send('updateValue', [key, value], [key, value], options)
   }
   compareExchangeValue(key: K, expected: V, next?: V, options?: CallOptions): Write<boolean> {
-    return this.send('compareExchangeValue', [key, expected, next], [key, expected, next], options)
+    const exchange = this.send<boolean>('compareExchangeValue', [key, expected, next], [key, expected, next], options)
+    return warningIfStripped(this.replica, this.replica.machine.state.value, [expected, next], exchange)
   }
   remove(key: K, options?: CallOptions): Write<PriorityEntry<P, K, V> | undefined> {
     return this.send('remove', [key], key, options)

@@ -415,11 +415,11 @@ export class PriorityQueueState<P, K, V> {
   trees: QueueIndexes<P, V> = new QueueIndexes()
   readonly capacity: number | undefined
   readonly #key: Element<K>
-  readonly #value: Element<V>
+  readonly value: Element<V>
 
   constructor(key: Element<K>, value: Element<V>, capacity: number | undefined) {
     this.#key = key
-    this.#value = value
+    this.value = value
     this.capacity = capacity
   }
 
@@ -433,7 +433,7 @@ export class PriorityQueueState<P, K, V> {
 
   get(key: K): V | undefined {
     const slot = this.#find(key)
-    return slot && this.#value.copy(slot.value)
+    return slot && this.value.copy(slot.value)
   }
 
   priorityOf(key: K): P | undefined {
@@ -478,7 +478,7 @@ export class PriorityQueueState<P, K, V> {
   }
 
   #read({ priority, text, value }: QueueSlot<P, V>): PriorityEntry<P, K, V> {
-    return [priority, this.#key.valueOf(keyOfText(text)), this.#value.copy(value)]
+    return [priority, this.#key.valueOf(keyOfText(text)), this.value.copy(value)]
   }
 
   #find(key: K): QueueSlot<P, V> | undefined {
