@@ -1,5 +1,5 @@
-import type { Definition, OpenOptions } from '@mosaik/collections'
-import type { Network } from '@mosaik/node'
+import type { Collection, Definition, OpenOptions } from '@mosaik/collections'
+import { MosaikError, type Network } from '@mosaik/node'
 
 /** Whether a seed keeps its collections in a database. The lowest seeds never do, since tests and mutations have recorded them. */
 export function usesDatabase(seed: string): boolean {
@@ -120,4 +120,23 @@ export function openerOf(network: Network, database: string | false, options: Op
   const home = network.database(database, ofGroup)
   return (definition, { copy } = { copy: true }) =>
     home.writer(definition, { ...(leaseTimeout !== undefined && { leaseTimeout }), ...(!copy && ({ copy } as object)) })
+}
+
+/** Returns the result of a local read, or undefined if its node has yet to catch up. */
+export function unlessEarly<T>(read: () => T): T | undefined {
+  try {
+    return read()
+  } catch (error) {
+    if (MosaikError.is(error, 'ERR_OFFLINE')) return undefined
+    throw error
+  }
+}
+
+/**
+ * Lets an oracle read a replica at every step, also while it replays its log after a start. It has the effect of `when.reaches`.
+ * The worlds `database` and `releases` check what a program can read then.
+ */
+export function allowEarlyReads<Handle extends Collection<unknown>>(handle: Handle): Handle {
+  ;(handle as unknown as { replica: { log: { allowReads(): void } } }).replica.log.allowReads()
+  return handle
 }

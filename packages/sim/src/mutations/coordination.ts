@@ -42,8 +42,8 @@ export const MAP_FAULTS: readonly Fault[] = [
     also: [
       {
         file: 'collections/src/host/group-log.ts',
-        find: 'this.sendGathered()\n    return this.group.execute',
-        replacement: 'return this.group.execute',
+        find: 'this.sendGathered()\n    return this.#noted(this.group.execute',
+        replacement: 'return this.#noted(this.group.execute',
       },
     ],
     invariant: 'writes-keep-order',

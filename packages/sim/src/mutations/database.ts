@@ -4,6 +4,14 @@ import type { Fault } from './mutation.ts'
 /** Deliberate bugs that the `database` simulation must catch. */
 export const DATABASE_FAULTS: readonly Fault[] = [
   {
+    name: 'early-reads-answer',
+    file: 'collections/src/host/local-copy.ts',
+    find: 'this.log.isEarly && (this.host.slots !== undefined ||',
+    replacement: 'this.log.isEarly && (false ||',
+    invariant: 'reads-are-loaded',
+    seed: 1,
+  },
+  {
     name: 'conflict-of-one-part-is-ignored',
     file: 'collections/src/database/machine/commands.ts',
     find: 'parts.some(({ part }) => part.isConflict)',

@@ -3,7 +3,7 @@ import { openDatabase, type Version } from '@mosaik/collections'
 import { mapWatch } from '@mosaik/core'
 import { type ApplyContext, createGroups, type LineageId, type LogStore } from '@mosaik/raft'
 import { COPY_RULES, CopyOracle } from '../../copies.ts'
-import { usesClients, usesDatabase, usesOrders } from '../../form.ts'
+import { allowEarlyReads, usesClients, usesDatabase, usesOrders } from '../../form.ts'
 import { outcomeOfError } from '../../groups/actors/calling.ts'
 import { consensusOf } from '../../groups/world/consensus.ts'
 import { diskLog, followGroup } from '../../groups/world/lifecycle.ts'
@@ -116,6 +116,7 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
 
   open(collections: Collections): void {
     this.handle = usesDatabase(this.#sim.plan.seed) ? this.#openInDatabase(collections) : this.#openStandalone(collections)
+    allowEarlyReads(this.handle)
     mapWatch(this.group.position, ({ index }) => this.#onPosition(index))
   }
 

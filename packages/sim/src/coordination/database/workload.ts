@@ -15,11 +15,12 @@ import {
   type Transaction,
   type WriterOf,
 } from '@mosaik/node'
-import type { Opener } from '../../form.ts'
+import { type Opener, unlessEarly } from '../../form.ts'
 import type { KindWorkload } from '../harness/cluster.ts'
 import type { CallEnd, CoordinationMember } from '../harness/member.ts'
 import type { CoordinationWorld } from '../harness/run-seed.ts'
 import type { CoordinationRun } from '../harness/run.ts'
+import { EARLY_READ_COUNTS, EARLY_READ_RULES, EarlyReads } from './early-reads.ts'
 
 const RULES = {
   'all-or-nothing': 'every state has all writes of a transaction or none, until a merge (Database.transaction)',
@@ -28,8 +29,17 @@ const RULES = {
   'bodies-see-earlier-writes': "a transaction's body never misses a key that its process has written (Database.transaction)",
   'nothing-lost': 'on disks, every acknowledged transaction outlasts faults and merges (docs/consistency.md)',
   'drops-last': 'on disks, an entry that a drop has removed never comes back (Database.drop)',
+  ...EARLY_READ_RULES,
 } as const
-const COUNTS = ['transfers', 'full queues', 'completions', 'writes under a lock', 'stale attempts and holders', 'drops'] as const
+const COUNTS = [
+  'transfers',
+  'full queues',
+  'completions',
+  'writes under a lock',
+  'stale attempts and holders',
+  'drops',
+  ...EARLY_READ_COUNTS,
+] as const
 
 type Run = CoordinationRun<keyof typeof RULES, (typeof COUNTS)[number]>
 type Numbers = MapWriter<string, number>
@@ -71,10 +81,12 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
   readonly #dropped = new Set<string>()
   /** For each process, the epoch and the lineage of its last transfer. */
   readonly #transferred = new WeakMap<Member, string>()
+  readonly #earlyReads: EarlyReads
   #ids = 0
 
   constructor(run: Run) {
     this.#run = run
+    this.#earlyReads = new EarlyReads(run)
   }
 
   get #epoch(): number {
@@ -96,7 +108,8 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     const locks = shop.open(Locks)
     this.#databases.set(member.handle, db)
     for (const tenant of TENANTS) shop.open(tenant) // an open handle keeps its machine across a drop
-    if (member.hasCopy) mapWatch(db.group.position, () => member.isRunning && this.#checkState(member, shop))
+    if (member.hasCopy) mapWatch(db.group.position, () => member.isRunning && unlessEarly(() => this.#checkState(member, shop)))
+    if (!member.isClient) member.spawn(() => this.#earlyReads.follow(member, () => shop.ledger.snapshot()))
     // All transfers rewrite one sum, so those of a burst form a chain.
     member.repeat(2_500, () => Promise.all(Array.from({ length: member.draw.pick([1, 1, 3]) }, () => this.#transfer(member, db, shop))))
     member.repeat(3_000, () => this.#useTenant(member, db, shop))
@@ -164,6 +177,7 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     if (end.type !== 'returned') return
     this.#transferred.set(member, `${epoch} ${end.value.version.lineage}`)
     this.#acknowledged.push(id)
+    this.#earlyReads.acknowledge(`${id} to`, end.value.version.lineage)
     this.#run.count('transfers')
   }
 
@@ -180,7 +194,7 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     await using map = open(definition)
     if (isLogin || member.draw.chance(0.6))
       return void (await member.call('set', () => map.set(`${++this.#ids}`, 1, isLogin ? { ttl: 3_000 } : {})))
-    const [keys, { lineage }] = [[...map.keys()], db.version]
+    const [keys, { lineage }] = [unlessEarly(() => [...map.keys()]) ?? [], db.version]
     const end = await member.call('drop', () => db.drop(definition))
     if (end.type !== 'returned' || end.value.version.lineage !== lineage) return
     for (const key of keys) this.#dropped.add(key)

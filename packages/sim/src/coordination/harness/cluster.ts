@@ -3,7 +3,7 @@ import type { Logger } from '@mosaik/core'
 import { type Collection, fileLog, memoryLog, MosaikError, networkOn } from '@mosaik/node'
 import { reportsContradiction } from '../../contradictions.ts'
 import { CopyOracle } from '../../copies.ts'
-import { type Opener, openerOf } from '../../form.ts'
+import { type Opener, openerOf, unlessEarly } from '../../form.ts'
 import { RelatedCalls } from '../../related-calls.ts'
 import { ClientServiceOracle } from './client-service.ts'
 import { checkDerivedState } from './derived-state.ts'
@@ -204,7 +204,7 @@ export class CoordinationCluster {
     const replicas = running.flatMap(({ isClient, network }) => (isClient || run.plan.clients.length === 0 ? [] : network.database('shop')))
     for (const member of running) this.#copies.get(member)?.check(replicas)
     for (const member of running) this.#service.get(member)?.check(running)
-    this.#workload.check?.(running.filter(({ hasCopy, isStarted }) => hasCopy && isStarted))
+    this.#workload.check?.(running.filter((member) => member.hasCopy && member.isStarted && isReadable(member)))
   }
 
   /** Describes why the members do not agree yet, if they do not. */
@@ -275,4 +275,9 @@ export class CoordinationCluster {
     const warn = (...args: unknown[]): void => (reportsContradiction(format(...args)) ? error : show)(...args)
     return { debug: show, info: show, warn, error }
   }
+}
+
+/** A replica of a database starts its workload before it has caught up. */
+function isReadable({ isClient, handle }: CoordinationMember): boolean {
+  return isClient || handle.isOnline || unlessEarly(() => [handle.snapshot()]) !== undefined
 }

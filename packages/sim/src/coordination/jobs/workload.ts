@@ -1,5 +1,5 @@
 import { type RunningJob, defineWorkQueue, MosaikError, type WorkLoop } from '@mosaik/node'
-import type { Opener } from '../../form.ts'
+import { type Opener, unlessEarly } from '../../form.ts'
 import type { KindWorkload } from '../harness/cluster.ts'
 import type { CoordinationWorld } from '../harness/run-seed.ts'
 import { LONG_CLOSE_MS } from '../harness/plan.ts'
@@ -186,8 +186,9 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
   /** Retries or removes a dead letter. If there is none, sometimes removes an active job. */
   async #tidy(member: JobsMember): Promise<void> {
     const { handle, draw } = member
-    const [failed] = handle.jobs('failed')
-    const active = draw.chance(0.2) ? [...handle.jobs('active')].find(({ data }) => !data.isScheduled) : undefined
+    const jobsIn = (state: 'failed' | 'active') => unlessEarly(() => [...handle.jobs(state)]) ?? []
+    const [failed] = jobsIn('failed')
+    const active = draw.chance(0.2) ? jobsIn('active').find(({ data }) => !data.isScheduled) : undefined
     const job = this.#jobs.get((active ?? failed)?.id ?? '')
     if (job === undefined) return
     const { id } = job

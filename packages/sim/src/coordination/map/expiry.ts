@@ -29,6 +29,8 @@ interface ExpiringKey {
 export class ExpiryFeature implements MapFeature {
   readonly #run: MapRun
   readonly #keys = new Map<string, ExpiringKey>()
+  /** The entries that each member stores. Its reads would hide an entry that the leader removes too late. */
+  readonly #stored = new WeakMap<MapMember, ShownMap>()
 
   constructor(run: MapRun) {
     this.#run = run
@@ -45,8 +47,16 @@ export class ExpiryFeature implements MapFeature {
     })
   }
 
-  onStep({ type, entries, version, isNews }: MapStep): void {
+  /** Whether a local read may hide an entry that its member still stores. */
+  mayHide(key: string, value: number): boolean {
+    const { now, interruptions } = this.#run
+    const lifetime = this.#keys.get(key)?.lifetimes.get(value)
+    return lifetime !== undefined && now + interruptions.clockErrorSince(lifetime.runsSince ?? now) >= lifetime.earliest
+  }
+
+  onStep({ type, entries, version, isNews, member, after }: MapStep): void {
     const run = this.#run
+    this.#stored.set(member, after)
     for (const { key, value, previous } of entries) {
       const lifetimes = this.#keys.get(key)?.lifetimes
       const [shown, ended] = [lifetimes?.get(value), lifetimes?.get(previous)]
@@ -64,7 +74,7 @@ export class ExpiryFeature implements MapFeature {
   check(members: readonly MapMember[]): void {
     const run = this.#run
     const reader = members.find(({ isServed }) => isServed)
-    for (const [key, value] of reader?.handle.range({ prefix: 'ttl/' }) ?? []) {
+    for (const [key, value] of (reader && this.#stored.get(reader)) ?? []) {
       const { ttlMs = Infinity, runsSince } = this.#keys.get(key)?.lifetimes.get(value) ?? {}
       if (runsSince !== undefined && run.interruptions.isOverdue(runsSince, ttlMs))
         run.violate('at-most-1s-late', `${key} has a ttl of ${ttlMs} ms, and is still there after ${Math.round(run.now - runsSince)} ms`)

@@ -1,4 +1,5 @@
 import type { Committed, MapTransaction } from '@mosaik/node'
+import { unlessEarly } from '../../form.ts'
 import { versionText } from '../../operations/oracle/calls.ts'
 import type { CallEnd } from '../harness/member.ts'
 import type { MapFeature, MapMember, MapRun, ShownMap, MapStep } from './rules.ts'
@@ -161,7 +162,7 @@ export class TransactionFeature implements MapFeature {
       }
       return handle.transaction(body).catch((error: unknown) => (error === REFUSAL ? undefined : Promise.reject(error)))
     }
-    const expected = hasCopy ? handle.get(key) : await handle.fetch(key)
+    const expected = hasCopy ? unlessEarly(() => handle.get(key)) : await handle.fetch(key)
     const value = attempt(call.isPlain ? [] : [[key, expected]])
     const { version, result } = await (call.isPlain ? handle.insert(key, value) : handle.compareExchange(key, expected, value))
     return { version, result: result === false ? undefined : value }

@@ -1,5 +1,6 @@
 import { type MapEvent, MosaikError, type Version } from '@mosaik/node'
 import { versionText } from '../../operations/oracle/calls.ts'
+import type { ExpiryFeature } from './expiry.ts'
 import type { MapMember, MapRun, ShownMap, MapStep } from './rules.ts'
 
 /** The ranges of the readers that stop and continue. */
@@ -20,6 +21,7 @@ interface Traveller {
 /** Watches the whole Map on every member, and checks that all watches tell the same story without gaps. */
 export class MapWatches {
   readonly #run: MapRun
+  readonly #expiry: ExpiryFeature
   readonly #onStep: (step: MapStep) => void
   readonly #shown = new Map<MapMember, ShownMap>()
   /** The state at each version that a member has reported. */
@@ -31,8 +33,9 @@ export class MapWatches {
   #deferred: (() => void)[] = []
   #checks = 0
 
-  constructor(run: MapRun, onStep: (step: MapStep) => void) {
+  constructor(run: MapRun, onStep: (step: MapStep) => void, expiry: ExpiryFeature) {
     this.#run = run
+    this.#expiry = expiry
     this.#onStep = onStep
     this.#travellers = PREFIXES.map((prefix) => {
       return { prefix, shown: new Map(), since: undefined, member: undefined, stop: new AbortController(), sawAt: 0, movesAt: 0 }
@@ -53,13 +56,16 @@ export class MapWatches {
     const awake = members.filter((member) => this.#shown.has(member) && !member.hasStoodStill)
     const member = awake[this.#checks++ % awake.length]
     if (member === undefined) return
-    this.#compare(member, 'its watch', this.#shown.get(member) as ShownMap, member.handle.snapshot(), '')
+    const shown = this.#shown.get(member) as ShownMap
+    // A watch keeps an expired entry until the leader removes it, whereas a read may hide it before.
+    const state = new Map([...[...shown].filter(([key, value]) => this.#expiry.mayHide(key, value)), ...member.handle.snapshot()])
+    this.#compare(member, 'its watch', shown, state, '')
     for (const traveller of this.#travellers) {
       const { since, stop, sawAt } = traveller
       // A reader that has come from another member shows nothing until the watched member has reached the reader's version.
       const isAhead = since?.lineage === member.lineage && (since?.index ?? 0) > member.handle.group.position.value.index
       if (traveller.member === member && !stop.signal.aborted && member.isServed && !isAhead && this.#run.now > sawAt + 1_000)
-        this.#compare(member, `a watch of ${traveller.prefix}`, traveller.shown, member.handle.snapshot(), traveller.prefix)
+        this.#compare(member, `a watch of ${traveller.prefix}`, traveller.shown, state, traveller.prefix)
       if (this.#run.now >= traveller.movesAt) this.#move(traveller, awake)
     }
   }

@@ -16,14 +16,9 @@ class MapWorkload implements KindWorkload<MapWriter<string, number>> {
   readonly #watches: MapWatches
 
   constructor(run: MapRun) {
-    this.#features = [
-      new TransactionFeature(run),
-      new CounterFeature(run),
-      new ExpiryFeature(run),
-      new PresenceFeature(run),
-      new BatchFeature(run),
-    ]
-    this.#watches = new MapWatches(run, (step) => this.#features.forEach((feature) => feature.onStep(step)))
+    const expiry = new ExpiryFeature(run)
+    this.#features = [new TransactionFeature(run), new CounterFeature(run), expiry, new PresenceFeature(run), new BatchFeature(run)]
+    this.#watches = new MapWatches(run, (step) => this.#features.forEach((feature) => feature.onStep(step)), expiry)
   }
 
   open(open: Opener, copy: boolean): MapWriter<string, number> {

@@ -11,7 +11,7 @@ import {
   networkOn,
   secretKey,
 } from '@mosaik/node'
-import { openerOf } from '../../form.ts'
+import { allowEarlyReads, openerOf } from '../../form.ts'
 import { printingLogger } from '../cluster.ts'
 import type { BootstrapNode } from './bootstrap-node.ts'
 import type { DefaultsRun } from './run.ts'
@@ -72,7 +72,7 @@ export class ServicePod {
     this.volume = volume
     this.joinedAt = joinedAt
     const open = openerOf(network, run.plan.service.inDatabase && 'shop', {})
-    this.#orders = open(Orders)
+    this.#orders = allowEarlyReads(open(Orders))
     this.#turns = open(Turns)
     this.#ledger = network.groups.join({ key: groupKey('books'), machine: ledgerOn(this.#entries) })
   }
