@@ -3,6 +3,7 @@ import type { Consumer, Network } from '@mosaik/node'
 import { createOrderBook, type OrderBook } from '../market/order-book.ts'
 import type { Fill } from '../market/types.ts'
 import { LeaderLine } from './leader-line.ts'
+import { readOr } from './views.ts'
 import {
   type MarketAdmission,
   defineViews,
@@ -62,8 +63,8 @@ export async function runObserver(options: ObserverOptions): Promise<void> {
     lost: log.lost,
     repeated: log.repeated,
     top: topOf(book, options.pairs),
-    prices: Object.fromEntries(Object.entries(prices.get() ?? {}).map(([pair, { price }]) => [pair, price])),
-    positions: positions.size,
+    prices: Object.fromEntries(Object.entries(readOr(undefined, () => prices.get()) ?? {}).map(([pair, { price }]) => [pair, price])),
+    positions: readOr(0, () => positions.size),
   })
   await untilOneEnds(
     signal,

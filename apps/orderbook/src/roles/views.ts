@@ -59,14 +59,24 @@ export async function updateViews({ clock, book, views, emit }: UpdateViewsOptio
     const traders = book.traders(from, TRADERS)
     from = traders.length < TRADERS ? 0 : from + TRADERS
     const writes = await Promise.allSettled([
-      ...positionsOf(book, views, traders, signal),
-      ...openOf(book, views, traders, signal),
-      ...pricesOf(prices, views, signal),
+      ...readOr([], () => positionsOf(book, views, traders, signal)),
+      ...readOr([], () => openOf(book, views, traders, signal)),
+      ...readOr([], () => pricesOf(prices, views, signal)),
     ])
     signal.throwIfAborted()
     const failed = writes.find((write) => write.status === 'rejected')
     if (failed !== undefined) emit('view-late', { reason: MosaikError.is(failed.reason) ? failed.reason.code : String(failed.reason) })
     await sleep(clock, EVERY_MS, { signal })
+  }
+}
+
+/** Returns `fallback` while a view refuses reads, as it does until enough matchers have it open with the same settings. */
+export function readOr<T>(fallback: T, read: () => T): T {
+  try {
+    return read()
+  } catch (error) {
+    if (MosaikError.is(error, 'ERR_OFFLINE')) return fallback
+    throw error
   }
 }
 
