@@ -64,12 +64,20 @@ it(
 
     const second = await start([first], { volume: 'second' })
     const [db, restarted] = [second.database('shop'), cacheOf(second)]
-    await db.group.position.until(() => db.list()[0]?.entries >= 20)
-    const walk = restarted.iterator()
-    expect((await walk.next()).value[0]).toBe('page 0')
+    await db.group.position.until(({ index }) => index > 20)
     await db.group.position.until(({ index }) => index === 0)
-    expect(await Promise.all([walk.next(), restarted.get('page 1')].map(outcome))).toEqual(['ERR_OFFLINE', 'ERR_OFFLINE'])
-    await db.ready()
-    expect(await restarted.has('page 1')).toBe(true)
+    const [step, hasPage] = await Promise.all([restarted.iterator().next(), restarted.has('page 1')])
+    expect([step.value[0], hasPage]).toEqual(['page 0', true])
+  }),
+)
+
+it(
+  'the first reads of a restarted replica wait for its data',
+  story(async ({ start, stop }) => {
+    const before = await start([], { volume: 'a' })
+    await Promise.all([storesOf(before).cache.set('price', 'kept'), storesOf(before).files.setItem('price', 'kept')])
+    await stop(before)
+    const { cache, files } = storesOf(await start([], { volume: 'a' }))
+    expect(await Promise.all([cache.get('price'), files.getItem('price'), files.getKeys('')])).toEqual(['kept', 'kept', ['price']])
   }),
 )

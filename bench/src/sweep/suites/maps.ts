@@ -133,6 +133,7 @@ async function keysAndLifetimes(sheet: Sheet, rig: Rig, n: number): Promise<void
   const numbered = (i: number): [string, number] => [key(i), i]
   await sheet.once('extend with a ttl and expiry, per entry', n, async () => {
     await fill(n, numbered, (entries) => timed.extend(entries, { ttl: 100 }))
-    await reached(() => timed.size === 0)
+    // `size` would hide the entries before they are removed.
+    await reached(() => db.list().every(({ name, entries }) => name !== 'timed' || entries === 0))
   })
 }

@@ -27,6 +27,12 @@ const onDisk = (test, options) =>
     await test({ world, node, disk, db, snapshot, replay })
   })
 
+/** Resolves when a joining member has installed its snapshot, and allows reads of that state. */
+async function untilSnapshot(handle) {
+  await handle.group.position.until(({ index }) => index > 0)
+  await handle.when.reaches(handle.version)
+}
+
 it(
   'a replayed drop does not remove a later leased entry',
   onDisk(async ({ db, replay }) => {
@@ -163,7 +169,7 @@ it(
     const joined = openDatabase((await world.node()).collections, 'shop', { ...OPTIONS, preference: 'observer' })
     await db.drop(Cache)
     const cache = joined.writer(Cache)
-    for await (const _ of cache.changes()) break
+    await untilSnapshot(cache)
     expect([cache.size, cache.isOnline]).toEqual([1, false])
     await cache.extend(Object.entries({ a: 1, b: 2 }))
     await world.sleep(1_000)
@@ -180,7 +186,7 @@ it.each([false, true])('a member that joins does not return a result that only i
     await jobs.remove('x')
     const node = await world.node()
     const joined = openDatabase(node.collections, 'shop', OPTIONS).reader(Jobs)
-    for await (const _ of joined.changes()) break
+    await untilSnapshot(joined)
     const heal = isCutOff ? world.partition(node) : () => {}
     if (isCutOff) await joined.group.when.offline()
     expect(joined.get('x').result).toBe('old')

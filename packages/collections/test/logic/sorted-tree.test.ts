@@ -12,6 +12,7 @@ function check(tree: SortedTree<number>, twin: ReadonlyMap<string, number>): voi
   const keys = sorted(twin.keys())
   expect(tree.size).toBe(twin.size)
   expect([...tree.keys()]).toEqual(keys)
+  for (const limit of [...PREFIXES, ...keys.slice(64, 66)]) expect(tree.countBelow(limit)).toBe(keys.filter((key) => key < limit).length)
   expect([...tree.entries()]).toEqual(keys.map((key) => [key, twin.get(key)]))
   expect([...tree.valuesDown()]).toEqual(keys.map((key) => twin.get(key)).toReversed())
   expect([tree.first(), tree.last()]).toEqual([keys[0], keys.at(-1)].map((key) => (key === undefined ? undefined : twin.get(key))))

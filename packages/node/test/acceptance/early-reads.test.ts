@@ -15,12 +15,13 @@ async function watched(scene) {
   return { node, warnings }
 }
 
-it('a read before the database has caught up warns once', () =>
+it('a read before the database has caught up throws, and logs nothing', () =>
   stage(1, async (scene) => {
     const { node, warnings } = await watched(scene)
     const prices = node.database('shop').writer(Prices)
-    expect([prices.size, prices.size]).toEqual([0, 0])
-    expect(warnings).toEqual([expect.stringContaining('before this node had caught up')])
+    expect(() => prices.size).toThrow(expect.objectContaining({ code: 'ERR_OFFLINE', message: expect.stringContaining('network.ready()') }))
+    await node.ready()
+    expect([prices.size, warnings]).toEqual([0, []])
   }))
 
 it("a read after the first write does not warn, even if the program's other work uses up the time slices", () =>

@@ -76,7 +76,7 @@ it(
 )
 
 it(
-  'a group that a rollout adds is excused after memberGrace, and reads as empty',
+  'a group that a rollout adds is excused after memberGrace, and its reads throw',
   story(async ({ world, add, areReady }) => {
     const { nodes } = await add(3, settingsOf, OPTIONS)
     await areReady(nodes)
@@ -84,6 +84,6 @@ it(
     const began = world.now
     await areReady(fresh.nodes)
     expect(Math.floor((world.now - began) / 5_000)).toBe(3)
-    expect(fresh.handles[0][1].size).toBe(0)
+    expect(() => fresh.handles[0][1].size).toThrow(/one rollout to open it, and the next to read it/)
   }),
 )
