@@ -12,7 +12,7 @@ async function load(item: string): Promise<number> {
 
 async function priceOf(item: string): Promise<number> {
   const cached = prices.get(item)
-  if (cached !== undefined && prices.ttlOf(item) !== 0) return cached
+  if (cached !== undefined) return cached
   const price = await load(item)
   await prices.set(item, price, { ttl: '5m', timeout: '1s' }).catch(console.warn) // the request succeeds anyway
   return price
