@@ -27,6 +27,11 @@ export function hasBurstsAndDates(seed: string): boolean {
   return Number(seed) >= FIRST_BURST_SEED && (Number(seed) - FIRST_BURST_SEED) % 250 < 50
 }
 
+/** Whether such a seed of `topic` fills a topic to its default limit. That takes seconds, so only every fifth does. */
+export function hasLargeAppends(seed: string): boolean {
+  return hasBurstsAndDates(seed) && Number(seed) % 5 === 1
+}
+
 /** Whether a seed of `groups` has nodes that join with `copy: false`. The first 50 of every 150 seeds do, unless they only resize. */
 export function usesGroupClients(seed: string): boolean {
   if (hasRestores(seed)) return false

@@ -170,6 +170,15 @@ export const LOCKS_FAULTS: readonly Fault[] = [
 /** Deliberate bugs in WorkQueue or in leases that the `jobs` simulation must catch. */
 export const JOBS_FAULTS: readonly Fault[] = [
   {
+    name: 'timer-decides-the-date',
+    file: 'collections/src/kinds/work-queue/machine/queue.ts',
+    find: 'job.delay === 0 || this.group.level >= DATE_LEVEL',
+    replacement: 'job.delay === 0',
+    invariant: 'dates-hold',
+    seed: 50001,
+    from: 50_001,
+  },
+  {
     name: 'lost-worker-keeps-its-jobs',
     file: 'collections/src/kinds/work-queue/machine/queue.ts',
     find: 'if (worker.lease !== lease) continue',
@@ -221,6 +230,15 @@ export const JOBS_FAULTS: readonly Fault[] = [
 
 /** Deliberate bugs in Topic that the `topic` simulation must catch. */
 export const TOPIC_FAULTS: readonly Fault[] = [
+  {
+    name: 'only-the-sender-checks-the-lag',
+    file: 'collections/src/kinds/topic/machine.ts',
+    find: 'group.level >= CURSOR_LEVEL',
+    replacement: 'false',
+    invariant: 'cursors-are-not-overrun',
+    seed: 50001,
+    from: 50_001,
+  },
   {
     name: 'merge-appends-nothing',
     file: 'collections/src/kinds/topic/merge.ts',

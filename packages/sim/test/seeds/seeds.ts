@@ -63,7 +63,6 @@ const SITUATIONS: Partial<Record<WorldName, Record<string, string[]>>> = {
   topic: {
     5001: ['clients with copies', 'clients without copies'],
     7153: ['merges', 'killed leaders'],
-    50001: ['appends refused for a cursor'],
   },
   operations: { 2893: ['closes during a merge'], 30010: ['sides that have waited'], 30036: ['firewalled pods'] },
   releases: {

@@ -1,5 +1,5 @@
 import { createDraw } from '../../draw.ts'
-import { hasBurstsAndDates, usesClients, usesDatabase } from '../../form.ts'
+import { hasBurstsAndDates, hasLargeAppends, usesClients, usesDatabase } from '../../form.ts'
 import { describePlan } from '../../operations/plan.ts'
 import type { RunOptions, SeedOutcome, WorldName } from '../../outcome.ts'
 import { CoordinationCluster, type KindWorkload } from './cluster.ts'
@@ -34,6 +34,7 @@ export function seedRunnerOf<Rule extends string, Count extends string>(
     )
     run.isInDatabase = kind.needsDatabase === true || usesDatabase(seed)
     run.hasBurstsAndDates = (kind.name === 'topic' || kind.name === 'jobs') && hasBurstsAndDates(seed)
+    run.hasLargeAppends = hasLargeAppends(seed)
     const workload = kind.createWorkload(run)
     const cluster = new CoordinationCluster(run, workload)
     return run.play(kind.name, seed, [describePlan(run.plan)], () => play(run, cluster, workload))

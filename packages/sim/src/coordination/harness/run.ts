@@ -69,6 +69,8 @@ export class CoordinationRun<Rule extends string = never, Count extends string =
   isInDatabase = false
   /** See `hasBurstsAndDates`. */
   hasBurstsAndDates = false
+  /** See `hasLargeAppends`. */
+  hasLargeAppends = false
   /** The largest error that any wall clock has had, in ms. */
   clockErrorMs = 0
 

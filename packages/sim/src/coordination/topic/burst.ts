@@ -11,12 +11,13 @@ const BURST_MS = 60_000
 const Uploads = defineTopic<Uint8Array>('uploads')
 
 /**
- * Fills a topic with the default limit while its cursor stands still, and then lets all processes append at the same moment, so
+ * Fills a topic with the default limit while its cursor stands still, and then lets two replicas and a client append at the same moment, so
  * that none sees the others' appends. The topic has a group of its own, because the world's takes a snapshot every few entries.
  */
 export async function playLargeAppends(run: TopicRun, members: readonly TopicMember[]): Promise<void> {
   const draw = run.draw.under('burst')
-  const topics = await openOnAll(run, members)
+  const client = members.find(({ isClient }) => isClient)
+  const topics = await openOnAll(run, [...members.slice(0, 2), ...(client === undefined ? [] : [client])])
   const first = topics[0] as TopicWriter<Uint8Array>
   const taken = { entries: 0, bytes: 0, refusals: 0 }
   const append = async (topic: TopicWriter<Uint8Array>, mib: number): Promise<void> => {

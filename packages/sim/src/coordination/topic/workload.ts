@@ -66,7 +66,7 @@ class TopicWorkload implements KindWorkload<TopicWriter<number>> {
   }
 
   async finale(members: readonly TopicMember[]): Promise<void> {
-    if (this.#run.hasBurstsAndDates) await playLargeAppends(this.#run, members)
+    if (this.#run.hasLargeAppends) await playLargeAppends(this.#run, members)
   }
 
   /** Appends a new value. A value with an id is sometimes appended again, as a client does that retries. */
