@@ -80,7 +80,8 @@ it('three guests in memory keep their data through an advisory, and then refuse 
     const patched = await guest(exception, 'patched')
     await world.run('2m')
     expect(late.network.whyNotReady().join()).toMatch(/refuses this node.*tcb-status.*INTEL-SA-01036/)
-    expect(late.secrets.size).toBe(0)
+    expect(late.secrets.version.index).toBe(0)
+    expect(() => late.secrets.size).toThrow('has not caught up')
     for (const { secrets, deliver } of [...guests, patched]) {
       expect(['key', 'other key', 'last key'].map((key) => secrets.get(key))).toEqual(['before', 'during', 'after'])
       expect(() => deliver(exception)).toThrow('list 3 is outdated')
