@@ -273,6 +273,7 @@ it('a member on disk that has abandoned its lineage for lack of a quorum merges 
     () => leaver.group.lineage !== undefined && leaver.group.lineage === stayer.group.lineage,
     () => 'one lineage',
   )
+  if (IN_DATABASE) await stayer.when.reaches(stayer.version) // it has yet to catch up
   expect(stayer.includes('b1')).toBe(false)
   world.crash(b!)
   world.sim.disk(b!.id).killAll()

@@ -42,7 +42,7 @@ describe('handles of one collection on a node', () => {
     const closing = first.close()
     if (IN_DATABASE) await world.run(closing) // the database closes after its last handle
     const second = a!.collections.reader(Ages)
-    if (ON_CLIENT) expect(() => second.size).toThrow('cannot be read yet')
+    if (IN_DATABASE) expect(() => second.size).toThrow(ON_CLIENT ? 'cannot be read yet' : 'has not caught up')
     else expect(second.size).toBe(0)
     await world.run(closing)
     await world.together(stays, second)

@@ -98,6 +98,10 @@ describe('a range of a Map', () => {
     expect(await outcome(coded.removeRange({ from: 'a' }))).toBe('ERR_INVALID_OPTION')
     const events = collected(coded.watch())
     await world.run(coded.update('a', () => 1))
+    await world.until(
+      () => events.some(({ entries }) => entries.length > 0),
+      () => 'the event',
+    )
     expect(events.at(-1)?.entries).toEqual([{ key: 'a', value: 1, previous: undefined }])
   })
 })

@@ -2,7 +2,7 @@ import { format } from 'node:util'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { defineCell, defineMap, definePriorityQueue } from '../../src/index.ts'
-import { CollectionWorld } from './world.ts'
+import { CollectionWorld } from '../group/world.ts'
 
 const STORED = { visits: 1, address: '1 Main Street', carts: [{ item: 'tea' }, { item: 'cups', note: 'fragile' }] }
 const Cart = z.object({ item: z.string() })
