@@ -124,7 +124,6 @@ it(
       'empty write': (db) => db.writer(Lines).extend([]),
       fetch: (db) => db.reader(Orders).fetch('a'),
       'the empty version': (db) => db.reader(Orders).when.reaches(db.version),
-      "the group's online": (db) => db.group.when.online(),
       transaction: async (db) => expect((await db.transaction(() => db.reader(Orders).size)).result).toBe(1),
       procedure: async (db) => expect(await countOrders(db)(null)).toBe(1),
     }
@@ -165,5 +164,18 @@ it(
     const orders = ordersOf(await start([], { ...OPTIONS, volume: 'v0' }))
     await orders.when.reaches(version)
     expect(orders.get('a')).toBe(1)
+  }),
+)
+
+it(
+  'a joining replica can be read as soon as its group is online',
+  story(async ({ world, start }) => {
+    const first = await start()
+    await ordersOf(first).set('a', 1)
+    const second = await start([first])
+    world.shapePath(first, second, { latency: 100 })
+    const orders = ordersOf(second)
+    await orders.group.when.online()
+    expect(orders.size).toBe(1)
   }),
 )
