@@ -84,3 +84,21 @@ it(
     expect(await areReady([fresh])).toBe(true)
   }),
 )
+
+it.each([
+  [{ secret: 'key' }, { secret: 'key' }],
+  [{ secret: 'key' }, { secret: 'key', consensus: 'fast' }],
+  [
+    { secret: 'key', consensus: 'fast' },
+    { secret: 'key', consensus: 'fast' },
+  ],
+])('beside a Map with %o, whose kind is not published, a queue of that name starts with %o', (ofMap, ofQueue) =>
+  story(async ({ start, areReady }) => {
+    const old = await start()
+    await old.collections.writer(defineMap('bids', {}, ofMap)).set('ann', 7)
+    await old.database('bids', { secret: 'key' }).ready()
+    const fresh = await start([old])
+    bidsOf(fresh, ofQueue)
+    expect(await areReady([fresh])).toBe(true)
+  })(),
+)
