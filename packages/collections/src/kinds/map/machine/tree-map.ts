@@ -10,8 +10,10 @@ export interface ReadableTree<V> extends Pick<RecordTree<V>, 'size' | 'has' | 'g
   clone(): ReadableTree<V>
   keys(): Iterable<string>
   values(): Iterable<V>
-  entries(from?: string): Iterable<[key: string, value: V]>
-  entriesDown(before: string): Iterable<[key: string, value: V]>
+  /** The caller needs no key from `to` on, so the tree may end there. */
+  entries(from?: string, to?: string): Iterable<[key: string, value: V]>
+  /** The caller needs no key below `from`, so the tree may end there. */
+  entriesDown(before: string, from?: string): Iterable<[key: string, value: V]>
 }
 
 /**
@@ -79,7 +81,7 @@ export function* within<V>(
   { from, to }: KeyInterval,
   isReverse: boolean = false,
 ): Generator<[string, V], undefined> {
-  for (const entry of isReverse ? tree.entriesDown(to) : tree.entries(from)) {
+  for (const entry of isReverse ? tree.entriesDown(to, from) : tree.entries(from, to)) {
     if (entry[0] < from || entry[0] >= to) return
     yield entry
   }

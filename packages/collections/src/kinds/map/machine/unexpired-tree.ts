@@ -38,12 +38,19 @@ export class UnexpiredTree<V> implements ReadableTree<V> {
     return Iterator.from(this.entries()).map(([, value]) => value)
   }
 
-  entries(from?: string): Iterable<[string, V]> {
-    return Iterator.from(this.#tree.entries(from)).filter(([text]) => this.#shows(text))
+  // A range must end at its bound by itself. It would otherwise search all the expired entries behind it for one that is shown.
+  *entries(from?: string, to?: string): Iterable<[string, V]> {
+    for (const entry of this.#tree.entries(from)) {
+      if (to !== undefined && entry[0] >= to) return
+      if (this.#shows(entry[0])) yield entry
+    }
   }
 
-  entriesDown(before: string): Iterable<[string, V]> {
-    return Iterator.from(this.#tree.entriesDown(before)).filter(([text]) => this.#shows(text))
+  *entriesDown(before: string, from: string = ''): Iterable<[string, V]> {
+    for (const entry of this.#tree.entriesDown(before)) {
+      if (entry[0] < from) return
+      if (this.#shows(entry[0])) yield entry
+    }
   }
 
   #shows(text: string): boolean {
