@@ -72,6 +72,17 @@ it(
 )
 
 it(
+  'with batches, no request waits for a replica that cannot catch up',
+  story(async ({ world, start }) => {
+    const limit = rateLimitStore((await start([], OPTIONS)).database('shop'), { batch: 250 })
+    limit.init({ windowMs: 60_000 })
+    const before = world.clock.now()
+    expect(await limit.increment('ann')).toMatchObject({ totalHits: 1 })
+    expect(world.clock.now()).toBe(before)
+  }),
+)
+
+it(
   'the first reads of a restarted replica wait for its data',
   story(async ({ start, stop }) => {
     const before = await start([], { volume: 'a' })
