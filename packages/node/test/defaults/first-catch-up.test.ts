@@ -168,6 +168,19 @@ it(
 )
 
 it(
+  'the group of a joining replica does not show as online while its reads throw',
+  story(async ({ world, start, sleep }) => {
+    const first = await start()
+    await ordersOf(first).set('a', 1)
+    const second = await start([first])
+    world.shapePath(first, second, { latency: 100 })
+    const orders = ordersOf(second)
+    while (!orders.group.isOnline) await sleep(10)
+    expect(orders.size).toBe(1)
+  }),
+)
+
+it(
   'a joining replica can be read as soon as its group is online',
   story(async ({ world, start }) => {
     const first = await start()
