@@ -175,7 +175,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
     find: 'job.delay === 0 || this.group.level >= DATE_LEVEL',
     replacement: 'job.delay === 0',
     invariant: 'dates-hold',
-    seed: 50001,
+    seed: 50002,
     from: 50_001,
   },
   {
