@@ -45,5 +45,5 @@ it.each(RELEASES)('groups start from the backups of $version', async (release) =
   const { directory, backedUp } = unpack(release)
   await using members = await startMembers(current, temporary(), directory)
   expect([...(await members.dataOfAll()), members.machine.rulesVersion]).toEqual([backedUp, backedUp, backedUp, 1])
-  await expectWritesWithTime(members, [6, 6, 3])
+  await expectWritesWithTime(members, [7, 7, 3])
 })
