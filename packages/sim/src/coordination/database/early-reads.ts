@@ -31,16 +31,20 @@ export class EarlyReads {
   async follow(member: CoordinationMember, read: () => Iterable<string>): Promise<void> {
     const run = this.#run
     const draw = run.draw.under(`early reads of ${member.name}`)
-    const [before, pauseMs] = [[...this.#acknowledged], draw.pick(PAUSES_MS)]
-    for (let [reads, attempts] = [0, 0]; reads < READS && member.isRunning; await member.sleep(draw.float(0, pauseMs + attempts++))) {
+    const before = [...this.#acknowledged]
+    const pauseMs = draw.pick(PAUSES_MS)
+    let reads = 0
+    for (let attempts = 0; reads < READS && member.isRunning; attempts++) {
       const shown = unlessEarly(() => new Set(read()))
       run.count(shown === undefined ? 'early reads that threw' : 'reads after a start')
       // The other side of a fork has the writes of its lineage until the merge. A replica may also be on its way to that side.
       const { lineage } = member
-      if (shown === undefined || (lineage === undefined && reads > 0)) continue
-      reads++
-      const missing = before.find((write) => write.lineage === (lineage ?? write.lineage) && !shown.has(write.value))
-      if (missing !== undefined) run.violate('reads-are-loaded', `${member.name} reads ${shown.size} values, but not ${missing.value}`)
+      if (shown !== undefined && (lineage !== undefined || reads === 0)) {
+        reads++
+        const missing = before.find((write) => write.lineage === (lineage ?? write.lineage) && !shown.has(write.value))
+        if (missing !== undefined) run.violate('reads-are-loaded', `${member.name} reads ${shown.size} values, but not ${missing.value}`)
+      }
+      await member.sleep(draw.float(0, pauseMs + attempts))
     }
   }
 }

@@ -194,7 +194,8 @@ class DatabaseWorkload implements KindWorkload<Numbers> {
     await using map = open(definition)
     if (isLogin || member.draw.chance(0.6))
       return void (await member.call('set', () => map.set(`${++this.#ids}`, 1, isLogin ? { ttl: 3_000 } : {})))
-    const [keys, { lineage }] = [unlessEarly(() => [...map.keys()]) ?? [], db.version]
+    const keys = unlessEarly(() => [...map.keys()]) ?? []
+    const { lineage } = db.version
     const end = await member.call('drop', () => db.drop(definition))
     if (end.type !== 'returned' || end.value.version.lineage !== lineage) return
     for (const key of keys) this.#dropped.add(key)
