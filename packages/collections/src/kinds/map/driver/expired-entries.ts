@@ -48,7 +48,8 @@ export class ExpiredEntries<K, V> {
     if (timers.nextDue >= now && timers.waiting === 0) return undefined
     void Promise.resolve().then(this.#release)
     const { serial, at } = this.#newest
-    return (this.#held = { due: now - GRACE_MS, serial, waited: monotonic - at - GRACE_MS })
+    this.#held = { due: now - GRACE_MS, serial, waited: monotonic - at - GRACE_MS }
+    return this.#held
   }
 
   readonly #release = (): void => (this.#held = undefined)
@@ -63,7 +64,10 @@ export class ExpiredEntries<K, V> {
     const replica = this.#replica
     const { timers } = replica.machine.state.time
     this.#held = undefined
-    if (timers.size === 0) return void (this.#offlineOffset = -Infinity)
+    if (timers.size === 0) {
+      this.#offlineOffset = -Infinity
+      return
+    }
     if (timers.serial !== this.#newest.serial) this.#newest = { serial: timers.serial, at: replica.clock.monotonic() }
     this.#offlineOffset = replica.isOnline ? -Infinity : Math.max(this.#offlineOffset, replica.now - replica.clock.monotonic())
   }
