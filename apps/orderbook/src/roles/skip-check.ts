@@ -33,7 +33,10 @@ export class SkipCheck {
     const comparison = this.#traders.get(trader) as Comparison
     const { expected, checksum } = comparison.standing
     comparison.last = sequence
-    if (checksum === undefined || sequence < checksum.from || sequence >= expected) return void this.unchecked++
+    if (checksum === undefined || sequence < checksum.from || sequence >= expected) {
+      this.unchecked++
+      return
+    }
     comparison.own = extended(comparison.own, instruction)
     if (sequence === expected - 1 && comparison.own.crc !== checksum.crc)
       this.#difference ??= `the market has taken ${sequence} instructions of the trader ${trader}, which are not the first ${sequence} of this source`
