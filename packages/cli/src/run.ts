@@ -8,7 +8,8 @@ import { createLog } from './log.ts'
 import { createOutput, type EventFields, type Output } from './output.ts'
 import { type CommandLine, type Parsed, parseProgram } from './parse.ts'
 import { printableLines } from './printable.ts'
-import { FAILED, watchForShutdown } from './shutdown.ts'
+import { type Shutdown, watchForShutdown } from './shutdown.ts'
+import { FAILED, guardStdout } from './stdout.ts'
 
 /**
  * Time limits during shutdown, ms:
@@ -39,6 +40,13 @@ export interface ProgramCommand<Own extends object = object> extends CommandLine
   main(run: Run<Own>): Promise<void>
   /** Returns the exit code for an error that `main` has thrown, or undefined for the default code. */
   exitCodeOf?(error: unknown): number | undefined
+  /**
+   * Whether the command writes a result and then ends, as an export does. A signal that stops it leaves that result
+   * incomplete, so the exit code is 1.
+   *
+   * @internal
+   */
+  hasResult?(options: Own): boolean
 }
 
 /** A program with a single command line, or with one for each of its roles (subcommands). */
@@ -49,7 +57,7 @@ export type Program<Own extends object = object> =
 /** The context that a program's `main` receives. */
 export interface Run<Own extends object = object> {
   readonly options: ParsedConnection & Own
-  /** Aborts when the program is asked to stop: on SIGINT, SIGTERM or SIGHUP, or when its output is no longer read. */
+  /** Aborts when the program is asked to stop: on SIGINT, SIGTERM or SIGHUP, or when its output cannot be written. */
   readonly signal: AbortSignal
   readonly output: Output
   /** A logger that writes to stderr, at the level set by `-q` and `-v`. */
@@ -73,7 +81,7 @@ export interface Run<Own extends object = object> {
  * Parses the arguments, runs the program, and sets the exit code:
  *
  * - 0: the program finished, or stopped on request.
- * - 1: it failed, or received a second SIGINT or SIGTERM.
+ * - 1: it failed, could not write all of its standard output, or received a second SIGINT or SIGTERM.
  * - 2: its arguments are invalid.
  *
  * After a request to stop, the program ends within 5 s. The promise resolves when the program has ended; later signals
@@ -84,6 +92,7 @@ export async function runProgram<Own extends object = object>(
   argv: readonly string[] = process.argv.slice(2),
   env: EnvironmentVariables = process.env,
 ): Promise<void> {
+  const outputEnded = guardStdout(program.name)
   let parsed: Parsed<ProgramCommand<never>>
   try {
     parsed = parseProgram<ProgramCommand<never>>(program as Program<never>, argv, env, (command) => command.exitOverride())
@@ -92,7 +101,7 @@ export async function runProgram<Own extends object = object>(
     process.exitCode = error.exitCode === 0 ? DONE : BAD_ARGUMENTS
     return
   }
-  await runCommand(program.name, parsed, { ...storageOf(env), isDeployed: parsed.isDeployed })
+  await runCommand(program.name, parsed, watchForShutdown(outputEnded), { ...storageOf(env), isDeployed: parsed.isDeployed })
 }
 
 /** Without a directory, the variables are left to `createNetwork`, which refuses an empty one only for a replica that has not decided on its storage. */
@@ -101,8 +110,12 @@ function storageOf({ MOSAIK_DATA_DIR, MOSAIK_IN_MEMORY }: EnvironmentVariables):
   return (MOSAIK_DATA_DIR ?? MOSAIK_IN_MEMORY) === undefined ? {} : { env: { MOSAIK_DATA_DIR, MOSAIK_IN_MEMORY } }
 }
 
-async function runCommand(name: string, { line, options }: Parsed<ProgramCommand<never>>, ofEnvironment: NetworkOptions): Promise<void> {
-  const shutdown = watchForShutdown()
+async function runCommand(
+  name: string,
+  { line, options }: Parsed<ProgramCommand<never>>,
+  shutdown: Shutdown,
+  ofEnvironment: NetworkOptions,
+): Promise<void> {
   const { signal } = shutdown
   const [output, logger] = [createOutput(options, shutdown.write), createLog(options)]
   const emit: Output['event'] = line.json === 'values' ? () => {} : output.event
@@ -112,7 +125,7 @@ async function runCommand(name: string, { line, options }: Parsed<ProgramCommand
     leaveBy = performance.now() + LEAVE_TIMEOUT_MS
     emit('leaving', { reason: shutdown.reason })
     if (shutdown.reason === 'output-stalled')
-      logger.warn('stopping: over 16 MiB of stdout is waiting, because the program that reads it is too slow')
+      logger.error('stopping: over 16 MiB of stdout is waiting, because the program that reads it is too slow')
   })
 
   const connect: Run['connect'] = async ({ networkId = options.networkId, ...overrides } = {}) => {
@@ -124,7 +137,16 @@ async function runCommand(name: string, { line, options }: Parsed<ProgramCommand
     emit('started', { program: name, role: line.name, ...startedFields(connection) })
     return connection
   }
-  const ended = exitCodeOf(name, line, emit, signal, () => line.main({ options: options as never, signal, output, logger, connect }))
+  const main = async (): Promise<void> => {
+    try {
+      await line.main({ options: options as never, signal, output, logger, connect })
+    } catch (cause) {
+      if (!signal.aborted || !isShutdownError(cause)) throw cause
+      if (shutdown.reason?.startsWith('SIG') === true && line.hasResult?.(options as never) === true)
+        throw new MosaikError('ERR_INTERRUPTED', `stopped by ${shutdown.reason} before the result was written`, { cause })
+    }
+  }
+  const ended = exitCodeOf(name, line, emit, main)
   await untilEndedOrLate(ended, signal)
   const left = leaveBy === undefined ? LEAVE_TIMEOUT_MS : Math.max(0, leaveBy - performance.now())
   await Promise.all(connections.map((connection) => connection.close(left)))
@@ -149,18 +171,11 @@ function startedFields({ network, metricsUrl }: Connection): EventFields {
 }
 
 /** Runs `main` and returns the exit code. A failure is printed and emitted as the event `failed`. */
-async function exitCodeOf(
-  name: string,
-  line: ProgramCommand<never>,
-  emit: Output['event'],
-  signal: AbortSignal,
-  main: () => Promise<void>,
-): Promise<number> {
+async function exitCodeOf(name: string, line: ProgramCommand<never>, emit: Output['event'], main: () => Promise<void>): Promise<number> {
   try {
     await main()
     return DONE
   } catch (error) {
-    if (signal.aborted && isShutdownError(error)) return DONE
     const message = error instanceof Error ? error.message : String(error)
     process.stderr.write(`${name}: ${printableLines(message)}\n`)
     emit('failed', { message, ...(error instanceof MosaikError && { code: error.code }) })

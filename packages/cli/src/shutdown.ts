@@ -1,10 +1,11 @@
 import { isRepeatedSignal, type StopRequest } from '@mosaik/core/internal'
+import { FAILED, type OutputEnd } from './stdout.ts'
 
 /**
- * The reason why a program is asked to stop. `output-closed`: stdout can no longer be written. `output-stalled`: more
- * than 16 MiB of output is unread.
+ * The reason why a program is asked to stop. `output-closed`: the reader of stdout has left. `output-failed`: stdout cannot
+ * be written, as on a full disk. `output-stalled`: more than 16 MiB of output is unread.
  */
-export type EndingReason = 'SIGHUP' | 'SIGINT' | 'SIGTERM' | 'output-closed' | 'output-stalled'
+export type EndingReason = 'SIGHUP' | 'SIGINT' | 'SIGTERM' | 'output-closed' | 'output-failed' | 'output-stalled'
 
 /** Tracks the first request to stop the program. */
 export interface Shutdown {
@@ -24,20 +25,17 @@ export interface Shutdown {
   finish(code: number): void
 }
 
-/** Exit code of a program that failed, or that was stopped before it could shut down cleanly. */
-export const FAILED = 1
-
 /** Maximum number of unread bytes on stdout. Output to a pipe is buffered in memory until it is read. */
 const MAX_WAITING_BYTES = 2 ** 24
 
 /**
- * Installs handlers that request a graceful stop on SIGINT, SIGTERM or SIGHUP, and when stdout is closed or stalled. A
+ * Installs handlers that request a graceful stop on SIGINT, SIGTERM or SIGHUP, and when stdout ends or stalls. A
  * second SIGINT or SIGTERM exits immediately with code 1; a repeated SIGHUP does not.
  *
  * The handlers are never removed. Without them, a signal that arrives just after the program has finished would kill
  * the process and replace its exit code. The handlers do not keep the process alive.
  */
-export function watchForShutdown(): Shutdown {
+export function watchForShutdown(outputEnded: AbortSignal): Shutdown {
   const controller = new AbortController()
   let reason: EndingReason | undefined
   let isFinished = false
@@ -63,10 +61,7 @@ export function watchForShutdown(): Shutdown {
   process.on('SIGINT', () => stop('SIGINT')).on('SIGTERM', () => stop('SIGTERM'))
   process.on('SIGBREAK', () => stop('SIGINT')) // Ctrl+Break on Windows
   process.on('SIGHUP', hangUp)
-  process.stdout.on('error', () => requestStop('output-closed'))
-  // Ignore errors on stderr. Without this listener, such an error would crash the program before it has left the
-  // network.
-  process.stderr.on('error', () => {})
+  outputEnded.addEventListener('abort', () => requestStop(outputEnded.reason as OutputEnd))
   return {
     signal: controller.signal,
     get reason() {

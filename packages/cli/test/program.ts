@@ -5,6 +5,7 @@ import { Option, runProgram } from '@mosaik/cli'
 const WAYS = [
   'done',
   'waits',
+  'result',
   'fails',
   'fails-oddly',
   'fails-late',
@@ -22,6 +23,7 @@ await runProgram<{ way: (typeof WAYS)[number] }>({
   name: 'mosaik-test',
   description: 'Ends as it is told.',
   flags: [new Option('--way <way>', 'how').choices(WAYS).makeOptionMandatory()],
+  hasResult: ({ way }) => way === 'result',
   async main({ options: { way }, signal, output, logger, connect }) {
     if (way === 'fails-oddly') throw new Error('\u001b[2Jas it was told')
     if (way === 'fails') throw new Error('as it was told')
@@ -30,7 +32,8 @@ await runProgram<{ way: (typeof WAYS)[number] }>({
     logger.debug('it is ready')
     output.event('ready')
     if (way === 'done') return
-    if (way === 'waits') await delay(2 ** 30, undefined, { signal })
+    if (way === 'result') setInterval(() => output.event('started'), 50).unref()
+    if (way === 'waits' || way === 'result') await delay(2 ** 30, undefined, { signal })
     if (way === 'ignores') for await (const _event of network.discovery.events()) continue // ends when the network closes
     if (way === 'hangs-telling') {
       setInterval(() => output.event('told'), 50).unref()

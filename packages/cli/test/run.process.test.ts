@@ -1,12 +1,12 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import type { ChildProcessByStdio } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
-import { afterEach, expect, it, vi } from 'vitest'
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
 import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
@@ -74,13 +74,38 @@ it('continues and exits cleanly when stderr is closed', async () => {
   ])
 })
 
-it('stops cleanly when its output is not read, before memory runs out', async () => {
+it('stops with 1 when its output is not read, before memory runs out', async () => {
   const child = start(['--way', 'floods', '--json'])
   const exit = once(child, 'exit')
   expect(await text(child.stderr)).toMatch(
     /^.* stopping: over 16 MiB of stdout is waiting, because the program that reads it is too slow\n$/,
   )
-  expect(await exit).toEqual([0, null])
+  expect(await exit).toEqual([1, null])
+})
+
+it.each([
+  [['--way', 'result', '--json'], 1, 'mosaik-test: stopped by SIGTERM before the result was written\n'],
+  [['--way', 'waits', '--json'], 0, ''],
+])('with %j, exits with %d on a signal', async (flags, code, stderr) => {
+  expect(await run(flags, 'SIGTERM')).toMatchObject({ code, stderr })
+})
+
+it('exits 0 when the reader of its result leaves', async () => {
+  const child = start(['--way', 'result', '--json'])
+  const [exit, stderr] = [once(child, 'exit'), text(child.stderr)]
+  await once(child.stdout, 'data')
+  child.stdout.destroy()
+  expect([await exit, await stderr]).toEqual([[0, null], ''])
+})
+
+it.runIf(existsSync('/dev/full')).each([[['--way', 'waits', '--json']], [['--help']]])('with %j, exits 1 on a full disk', (flags) => {
+  const full = openSync('/dev/full', 'w')
+  onTestFinished(() => closeSync(full))
+  const words = ['--conditions=@mosaik/source', PROGRAM, ...flags]
+  expect(spawnSync(process.execPath, words, { stdio: ['ignore', full, 'pipe'], encoding: 'utf8' })).toMatchObject({
+    status: 1,
+    stderr: expect.stringMatching(/^mosaik-test: the standard output cannot be written, and is incomplete: ENOSPC.*\n$/),
+  })
 })
 
 it('closes the network if main does not return', async () => {

@@ -14,6 +14,9 @@ import { reportOutages } from '../terminal/outages.ts'
 import { createScreen, type Screen } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
 
+/** The actions that print stored data, which a script may take for all of it. */
+export const PRINTING_ACTIONS: ReadonlySet<string> = new Set(['export', 'get', 'ls', 'read'])
+
 export interface ActionFlags {
   readonly name: string
   readonly action: string
@@ -63,6 +66,7 @@ export function actionCommand<Handle, Flags extends object>({
   return {
     ...helpOf(kind, description, actions),
     flags: [...flags, secretFlag(), databaseFlag(), groupFlag()],
+    hasResult: (options) => PRINTING_ACTIONS.has(options.action) && actions[options.action]?.isLive?.(options) !== true,
     async main(run) {
       const { options, output, signal } = run
       const { name, words, collectionSecret: secret, group, database } = options

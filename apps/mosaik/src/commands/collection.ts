@@ -23,6 +23,7 @@ import {
   databaseFlag,
   groupFlag,
   helpOf,
+  PRINTING_ACTIONS,
   reportLeaderless,
   secretFlag,
 } from './actions.ts'
@@ -99,6 +100,7 @@ function collectionCommand(kind: EntryKind): ProgramCommand<Flags> {
       databaseFlag(),
       groupFlag(),
     ],
+    hasResult: ({ action }) => PRINTING_ACTIONS.has(action),
     async main(run) {
       const { name, action, words, collectionSecret: secret, group, database } = run.options
       const chosen = actions[action] as EntryAction

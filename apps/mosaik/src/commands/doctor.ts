@@ -24,6 +24,7 @@ export const doctor: ProgramCommand<{ readonly address?: string }> = {
     'Diagnoses a network or the connection to an address, suggests fixes, and lists recent events. Exits with code 1 if there is a problem.',
   json: 'values',
   operands: [new Argument('[address]', 'address of a node that should be reachable')],
+  hasResult: () => true,
   async main(run) {
     const { options, signal, output } = run
     const screen = createScreen(output, options)

@@ -31,6 +31,7 @@ export const ls: ProgramCommand<{ readonly what: Kind }> = {
   description: 'Lists nodes, or what they offer: streams, functions, groups, collections, databases.',
   json: 'values',
   operands: [new Argument('[what]', 'what to list').choices(KINDS).default('nodes')],
+  hasResult: () => true,
   async main(run: Run<{ readonly what: Kind }>) {
     const { options, output, signal } = run
     using client = await connectToNetwork(run, 'looking')

@@ -36,6 +36,7 @@ export const sql: ProgramCommand<SqlFlags> = {
     new Option('--format <format>', 'print the rows in this format, instead of a table').choices(FORMATS),
     encodingFlag('the standard input'),
   ],
+  hasResult: () => true,
   async main(run) {
     const { options, output, signal } = run
     if (output.isJson && options.format === 'csv') throw invalidOption('--json cannot be used with --format csv; leave out one of them')
