@@ -30,7 +30,7 @@ const env = { ...process.env, MOSAIK_ZERO_CONFIG: 'off', MOSAIK_LISTEN: '127.0.0
 let collateralUrl = ''
 
 async function startNetwork(name, options) {
-  return resources.use(await createNetwork(name, { listen: ['127.0.0.1:0'], zeroConfig: 'off', logger: false, replicas: 1, ...options }))
+  return resources.use(await createNetwork(name, { listen: ['127.0.0.1:0'], zeroConfig: 'off', logger: false, ...options }))
 }
 const addresses = {}
 
@@ -59,7 +59,7 @@ const missing = spawnSync('prlimit', ['--version']).status === 0 ? undefined : '
 
 describe.runIf(canRun('a disk that fills', missing))('on a disk that fills', () => {
   beforeAll(async () => {
-    const shop = await startNetwork('shop', { dataDir: join(inputs, 'data') })
+    const shop = await startNetwork('shop', { dataDir: join(inputs, 'data'), replicas: 1 })
     const market = await startNetwork('market')
     for (const [app, network, name] of [
       ['mosaik', shop, 'shop'],
@@ -67,7 +67,8 @@ describe.runIf(canRun('a disk that fills', missing))('on a disk that fills', () 
     ])
       // prettier-ignore
       addresses[app] = { MOSAIK_NETWORK_ID: name, MOSAIK_BOOTSTRAP: network.local.addresses.join() }
-    await market.groups.join({ ...marketOptions(), machine: createOrderBook(), replicas: 1 }).when.online()
+    const matchers = [market, await startNetwork('market', { bootstrap: market.local.addresses })]
+    await Promise.all(matchers.map(({ groups }) => groups.join({ ...marketOptions(), machine: createOrderBook() }).when.online()))
     const sql = openSql(shop, { key: groupKey('sesame') })
     await sql.executeMultiple("CREATE TABLE goods (name); INSERT INTO goods VALUES ('tea'), ('hat')")
     const database = shop.database('shop')

@@ -61,12 +61,15 @@ export function createProgress({ options, output }: Run): Progress {
   return {
     show: (title, done, total) => line.show(`${title}: ${formatCount(done)} of ${formatCount(total)}`),
     note,
-    finish: (saved, detail) => {
-      if ('bytes' in saved) note(`${collectionTitle(saved)}: ${formatBytes(saved.bytes)}`)
-      else note(`${collectionTitle(saved)}: ${plural(savedSize(saved), 'entry', 'entries')}, ${detail ?? formatBytes(saved.items.length)}`)
-    },
+    finish: (saved, detail) => note(describeSaved(saved, detail)),
     [Symbol.dispose]: () => line[Symbol.dispose](),
   }
+}
+
+/** The `detail` defaults to the size. */
+export function describeSaved(saved: Saved, detail?: string): string {
+  if ('bytes' in saved) return `${collectionTitle(saved)}: ${formatBytes(saved.bytes)}`
+  return `${collectionTitle(saved)}: ${plural(savedSize(saved), 'entry', 'entries')}, ${detail ?? formatBytes(saved.items.length)}`
 }
 
 export function countOf(all: readonly Pick<Saved, 'kind'>[]): string {

@@ -2,6 +2,7 @@ import { createReadStream, realpathSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { streamBytes } from '@mosaik/cli/files'
+import { type GroupId, shortId } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import { loadRestoring, SQL_MACHINE_NAME } from '@mosaik/sqlite/internal'
 import { connectToNetwork } from '../connect.ts'
@@ -18,7 +19,16 @@ import { createScreen } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
 import { formatBytes, formatCount, formatDuration, plural } from '../terminal/units.ts'
 import { durationFlag } from './actions.ts'
-import { countOf, createProgress, factsOf, failIfStopped, type Progress, type SharedFlags, sharedFlags } from './backup-shared.ts'
+import {
+  countOf,
+  createProgress,
+  describeSaved,
+  factsOf,
+  failIfStopped,
+  type Progress,
+  type SharedFlags,
+  sharedFlags,
+} from './backup-shared.ts'
 
 interface RestoreFlags extends SharedFlags {
   readonly replace?: boolean
@@ -27,6 +37,7 @@ interface RestoreFlags extends SharedFlags {
   readonly age?: number
   readonly database?: string
   readonly standalone?: boolean
+  readonly dropSecret?: boolean
 }
 
 /** What the flags select of a file. */
@@ -36,6 +47,8 @@ interface Selected {
   readonly collections: readonly SavedCollection[]
   readonly groups: readonly SavedGroup[]
   readonly missing: Backup['missing']
+  /** The ids of all groups of the file, selected or not. */
+  readonly savedGroups: ReadonlySet<GroupId>
   readonly files: readonly { readonly path: string | undefined; readonly saved: SavedFile | undefined }[]
 }
 
@@ -56,6 +69,7 @@ export const restore: ProgramCommand<RestoreFlags> = {
     ),
     new Option('--database <name>', 'restore all collections into this database').conflicts('standalone'),
     new Option('--standalone', 'restore the collections of a database into standalone collections'),
+    new Option('--drop-secret', 'with --standalone, restore a database that has a secret into collections that have none'),
     new Option('--check', 'only verify the file and list its contents; needs no network'),
     new Option(
       '--extract <file>',
@@ -105,7 +119,7 @@ function selectIn(file: Backup | PlainDatabase, { options, logger }: Run<Restore
   if ('path' in file) {
     const isSkipped = options.check !== true && options.exclude.includes(PLAIN_NAME)
     const files = isSkipped ? [] : [{ path: file.path, saved: undefined }]
-    return { createdAt: undefined, collections: [], groups: [], files, missing: [] }
+    return { createdAt: undefined, collections: [], groups: [], files, missing: [], savedGroups: new Set() }
   }
   const { createdAt, collections, groups = [], files = [], missing } = file
   const all = [...collections, ...groups, ...files]
@@ -119,6 +133,7 @@ function selectIn(file: Backup | PlainDatabase, { options, logger }: Run<Restore
   return {
     createdAt,
     missing,
+    savedGroups: new Set(all.map(({ group }) => group)),
     collections: collections.filter((each) => selected.has(each)),
     groups: groups.filter((each) => selected.has(each)),
     files: files.filter((each) => selected.has(each)).map((saved) => ({ path: saved.path, saved })),
@@ -134,11 +149,16 @@ function summaryOf({ createdAt, collections, groups, files }: Selected): string 
 async function check(run: Run<RestoreFlags>, selected: Selected, scratch: Scratch, progress: Progress): Promise<void> {
   const { options, output } = run
   for (const each of [...selected.collections, ...selected.groups, ...selected.files.flatMap(({ saved }) => saved ?? [])]) {
-    progress.finish(each)
+    progress.note(`${describeSaved(each)}, group id ${shortId(each.group)}`)
     output.value(factsOf(each))
   }
   if (selected.createdAt === undefined)
     for (const { bytes } of await prepare(run, selected, scratch)) output.value({ kind: 'group', entries: 1, bytes })
+  if (selected.missing.length > 0)
+    throw new MosaikError(
+      'ERR_INCOMPLETE',
+      `the backup was saved as incomplete. It has ${summaryOf(selected)}, and lacks ${selected.missing.map(({ title }) => sanitize(title)).join(', ')}. What it has can be restored`,
+    )
   createScreen(output, options).line(`the file is intact: ${summaryOf(selected)}`)
 }
 
@@ -209,7 +229,7 @@ async function prepare({ options, signal, logger }: Run<RestoreFlags>, { files }
   for (const { path: from, saved } of files) {
     const { prepareRestore } = await loadRestoring()
     const path = scratch.newPath()
-    const { bytes, warnings, hasOwnMachine } = await prepareRestore(from as string, path, { signal, isCopy: from !== options.file }).catch(
+    const { warnings, ...copy } = await prepareRestore(from as string, path, { signal, isCopy: from !== options.file }).catch(
       (cause: Error) => {
         signal.throwIfAborted()
         if (!MosaikError.is(cause, 'ERR_INVALID_DATUM')) throw scratchFailure(cause)
@@ -221,7 +241,7 @@ async function prepare({ options, signal, logger }: Run<RestoreFlags>, { files }
       },
     )
     for (const warning of warnings) logger.warn('%s', sanitize(warning))
-    prepared.push({ path, bytes, saved, hasOwnMachine })
+    prepared.push({ ...copy, path, saved })
   }
   return prepared
 }
@@ -237,6 +257,7 @@ async function write(run: Run<RestoreFlags>, selected: Selected, files: readonly
     only: options.only,
     exclude: options.exclude,
     groupSecrets: options.groupSecret,
+    savedGroups: selected.savedGroups,
     onReplaced: (group, bytes) => {
       replaced.push(sqlTitle(group))
       progress.note(`${sqlTitle(group)}: ${formatBytes(bytes)}, replaced`)
@@ -250,6 +271,8 @@ async function write(run: Run<RestoreFlags>, selected: Selected, files: readonly
       ...reports(run, selected, progress),
       database: options.standalone === true ? false : options.database,
       names: options.only,
+      dropSecret: options.dropSecret === true,
+      savedGroups: selected.savedGroups,
       secrets: options.collectionSecret,
       createdAt,
       age: options.age,

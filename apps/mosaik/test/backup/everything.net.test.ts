@@ -135,7 +135,11 @@ it('keeps the good file without the key, with a wrong one, and once a group has 
   await expect.poll(() => mosaik(['ls', 'groups']), { timeout: 20_000 }).toContainEqual(expect.objectContaining({ health: 'failed' }))
   await expect(mosaik(['backup', file, ...KEY])).rejects.toMatchObject(incomplete(/group ledger: .*has failed on/))
   expect(readFileSync(file)).toEqual(good)
-  expect(await mosaik(['restore', `${file}.incomplete`, '--check'])).toMatchObject([{ name: 'prices' }, { name: 'sql' }])
+  const listed = []
+  await expect(mosaik(['restore', `${file}.incomplete`, '--check'], { onValue: ({ name }) => listed.push(name) })).rejects.toMatchObject(
+    incomplete(/saved as incomplete.*lacks group ledger/),
+  )
+  expect(listed).toEqual(['prices', 'sql'])
   expect(await mosaik(['backup', file, '--exclude', 'ledger', '--exclude', 'sql'])).toMatchObject([{ name: 'prices' }])
 })
 
@@ -180,6 +184,54 @@ it('keeps the good file if a namesake with the same key has failed', async () =>
   expect(readFileSync(path('ledgers.gz'))).toEqual(good)
 })
 
+it('restores SQLite only into the database that it is from, while that is running', async () => {
+  const { sql, node, mosaik, path } = await startShop()
+  await mosaik(['backup', path('shop.gz'), ...KEY])
+  await mosaik(['backup', path('shop.db'), '--only', 'sql', ...KEY])
+  const billing = openSql(await node('second'), { key: groupKey('billing') })
+  await billing.execute('CREATE TABLE invoices (total)')
+  const tables = async () => (await billing.execute('SELECT name FROM sqlite_schema')).rows.map(({ name }) => name)
+  const id = sql.group.id.slice(0, 10)
+  const intoBilling = (file, ...words) => mosaik(['restore', path(file), '--replace', '--group-secret', 'billing', ...words])
+  await mosaik(['backup', path('both.gz'), ...KEY, '--group-secret', 'billing'])
+  for (const file of ['shop.gz', 'both.gz'])
+    await expect(intoBilling(file)).rejects.toThrow(`sql (${id}) of the file is running, but its key is missing`)
+  for (const only of [[], ['--only', 'sql']])
+    await expect(intoBilling('shop.db', ...only)).rejects.toThrow(`sql (${id}), which is running, but its key is missing`)
+
+  await sql.group.close()
+  await expect
+    .poll(async () => (await mosaik(['ls', 'groups'])).find((each) => each.id === sql.group.id).health, { timeout: 20_000 })
+    .toBe('unopened')
+  await expect(intoBilling('both.gz', '--only', id)).rejects.toThrow(`sql (${id}) of the file is not running`)
+  expect(await tables()).toEqual(['invoices'])
+  // This file does not know the other database, which may thus be its own under a new key.
+  await intoBilling('shop.gz')
+  expect(await tables()).toEqual(['orders'])
+})
+
+it('restores a plain file into another running database if --only has its id', async () => {
+  const { node, mosaik, path } = await startShop()
+  await mosaik(['backup', path('shop.db'), '--only', 'sql', ...KEY])
+  const copy = openSql(await node('second'), { key: groupKey('copy') })
+  await copy.execute('SELECT 1')
+  await mosaik(['restore', path('shop.db'), '--group-secret', 'copy', '--only', copy.group.id.slice(0, 10)])
+  expect((await copy.execute('SELECT item FROM orders')).rows[0].item).toBe('hat')
+})
+
+it("moves a database's entries out of its secret only with --drop-secret", async () => {
+  const { network, mosaik, path } = await startShop()
+  await network.database('vault', { secret: 'hush' }).writer(defineMap('cards')).set('ann', 4242)
+  await mosaik(['backup', path('vault.gz'), '--only', 'vault', '--collection-secret', 'hush'])
+  const cards = network.collections.writer(defineMap('cards'))
+  await cards.when.online()
+  const command = ['restore', path('vault.gz'), '--standalone', '--only', 'cards']
+  await expect(mosaik(command)).rejects.toThrow(/nothing was changed[^]*--drop-secret/)
+  expect(await cards.fetch('ann')).toBeUndefined()
+  await mosaik([...command, '--drop-secret'])
+  expect(await cards.fetch('ann')).toBe(4242)
+})
+
 it('extracts all that --exclude leaves, or nothing', async () => {
   const { network, mosaik, path } = await startShop()
   await network.groups.join({ key: groupKey('sesame'), machine: notes() }).execute(0)
@@ -210,7 +262,7 @@ it('keeps the list of what is missing in an extracted backup', async () => {
   await expect(mosaik(['backup', path('shop.gz')])).rejects.toThrow('incomplete')
   await mosaik(['restore', path('shop.gz'), '--only', 'prices', '--extract', path('part.gz')])
   warnings.length = 0
-  await mosaik(['restore', path('part.gz'), '--check'])
+  await expect(mosaik(['restore', path('part.gz'), '--check'])).rejects.toThrow('saved as incomplete')
   expect(warnings).toEqual([expect.stringContaining('the backup lacks group sql')])
 })
 

@@ -53,7 +53,7 @@ export const REAL: Readonly<Record<string, Case>> = {
     await expect(mosaik(['backup', file], { signal: AbortSignal.abort() })).rejects.toMatchObject({ code: 'ERR_INTERRUPTED' })
     expect(readFileSync(file)).toEqual(complete)
     expect(readdirSync(directory).toSorted()).toEqual(['shop.gz', 'shop.gz.incomplete'])
-    expect(await mosaik(['restore', `${file}.incomplete`, '--check'])).toMatchObject([{ name: 'it' }])
+    await expect(mosaik(['restore', `${file}.incomplete`, '--check'])).rejects.toMatchObject({ code: 'ERR_INCOMPLETE' })
   },
   async restore({ node, mosaik }, directory) {
     const { content } = await opened(SAMPLES['map']!, await node('ann'), 'full')

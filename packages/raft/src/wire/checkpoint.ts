@@ -59,6 +59,15 @@ export function decodeNote(note: Uint8Array): Note {
   return noteShape(decodeCanonical(body), 'note')
 }
 
+/** Returns the id of the lineage in which a checkpoint was written, or undefined if its note cannot be read. */
+export function lineageOfNote(note: Uint8Array): string | undefined {
+  try {
+    return decodeNote(note).meta.lineage.id
+  } catch {
+    return undefined
+  }
+}
+
 export function levelOfNote({ sections }: Note): number {
   return LEVELS.find((level) => (sections[sectionOfLevel(level)]?.length ?? 0) > 0) ?? 0
 }

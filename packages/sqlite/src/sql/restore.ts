@@ -2,6 +2,7 @@
 import { closeSync, openSync, rmSync } from 'node:fs'
 import { type Clock, MosaikError, sleep } from '@mosaik/core'
 import { abortable } from '@mosaik/core/internal'
+import { lineageOfNote } from '@mosaik/raft/internal'
 import { DatabaseFile, hasWriters } from '../driver/database-file.ts'
 import { correctQuotesOnce } from '../driver/double-quotes.ts'
 import { fileBytes, readAt } from '../driver/files.ts'
@@ -51,6 +52,8 @@ export interface PreparedCopy {
   readonly warnings: readonly string[]
   /** Whether the original is recognizably the state of a `sqliteMachine`. */
   readonly hasOwnMachine: boolean
+  /** The lineage of the group that has written the original. Undefined for the file of another program. */
+  readonly lineage: string | undefined
 }
 
 /**
@@ -59,7 +62,7 @@ export interface PreparedCopy {
  */
 export async function prepareRestore(from: string, to: string, options: PrepareOptions): Promise<PreparedCopy> {
   const { signal, isCopy = false, mustBlock = false } = options
-  noteOfBackup(from)
+  const note = noteOfBackup(from)
   try {
     const hasOwnMachine = isOfOwnMachine(from)
     await copyBackup(from, to, signal)
@@ -67,7 +70,7 @@ export async function prepareRestore(from: string, to: string, options: PrepareO
     const warnings = raiseToLevel(to)
     await sealCopy(to, { signal, mustBlock })
     new DatabaseFile(to).close()
-    return { bytes: fileBytes(to), warnings, hasOwnMachine }
+    return { bytes: fileBytes(to), warnings, hasOwnMachine, lineage: note && lineageOfNote(note) }
   } catch (cause) {
     signal.throwIfAborted()
     const failure = localFailure(cause, to) ?? (cause as Error)

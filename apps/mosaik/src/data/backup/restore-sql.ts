@@ -1,4 +1,5 @@
 /** Restores SQLite files into the running groups of `openSql`. */
+import { type GroupId, shortId } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import type { SqlClient } from '@mosaik/sqlite'
 import { loadRestoring, type SqlRestore } from '@mosaik/sqlite/internal'
@@ -10,11 +11,12 @@ import { formatBytes } from '../../terminal/units.ts'
 import { openWithKey } from '../sql/open.ts'
 import type { SavedFile } from './file.ts'
 import { whyNoMember } from './groups.ts'
-import { type CollectionFilter, collectionTitle, passes, refreshGroups } from './selection.ts'
+import { type CollectionFilter, collectionTitle, matches, passes, refreshGroups } from './selection.ts'
 
 /** A member keeps the staged parts, and the file that it makes of them, beside its present database. */
 const ROOM_PER_BYTE = 2
 const GIVE_KEY = 'give --group-secret the text that its members pass to groupKey()'
+const WITH_SETUP = 'with --setup if they require tickets'
 export const OWN_MACHINE_STEPS = 'stop all its members, and start them with a new key and restore: { from: path } in groups.join()'
 
 /** A converted copy of a database. */
@@ -25,10 +27,14 @@ export interface PreparedDatabase {
   readonly saved: SavedFile | undefined
   /** Whether the file is recognizably the state of a `sqliteMachine`. */
   readonly hasOwnMachine: boolean
+  /** The lineage of the group that has written the file. Undefined for the file of another program. */
+  readonly lineage: string | undefined
 }
 
 export interface SqlRestoreOptions extends CollectionFilter {
   readonly groupSecrets: readonly string[]
+  /** The ids of all groups of the file, selected or not. */
+  readonly savedGroups: ReadonlySet<GroupId>
   readonly replace: boolean
   readonly signal: AbortSignal
   readonly onProgress: (title: string, done: number, total: number) => void
@@ -70,11 +76,13 @@ export class SqlRestores implements AsyncDisposable {
   /** Finds and checks the target of each file. Rejects with `ERR_NOT_ALLOWED`, and changes nothing. */
   async check(files: readonly PreparedDatabase[]): Promise<void> {
     if (files.length === 0) return
-    const { replace, signal } = this.#options
+    const { replace, savedGroups, signal } = this.#options
     const { restoreInto } = await loadRestoring()
-    const running = await this.#findRunning()
+    const overview = await refreshGroups(this.#client, signal, 'all')
+    const running = await this.#findRunning(overview)
     for (const file of files) {
-      const { state, sql } = targetOf(file, files, running, this.#options)
+      const { state, sql } =
+        file.saved === undefined ? targetOfPlain(running, this.#options) : targetOf(file.saved, running, overview, savedGroups)
       const title = sqlTitle(state)
       if (this.#steps.some((step) => step.state === state))
         throw refused(`two databases of the file would go into the ${title}; choose one with --only`)
@@ -82,6 +90,7 @@ export class SqlRestores implements AsyncDisposable {
         throw refused(
           `the file was saved from a sqliteMachine, and not from openSql. To restore that group, ${OWN_MACHINE_STEPS}. To load the file into the ${title} instead, give --only ${sanitize(state.name ?? state.id.slice(0, 10))}`,
         )
+      if (file.saved === undefined) assertOwnOrChosen(file, state, overview, this.#options)
       assertServes(state)
       const restore = this.#resources.use(restoreInto(sql))
       const onBusy = (): void =>
@@ -128,8 +137,7 @@ export class SqlRestores implements AsyncDisposable {
   }
 
   /** Returns the groups of `openSql` that one of the keys fits. */
-  async #findRunning(): Promise<RunningSql[]> {
-    const { groups } = await refreshGroups(this.#client, this.#options.signal, 'all')
+  async #findRunning({ groups }: Overview): Promise<RunningSql[]> {
     const running: RunningSql[] = []
     for (const state of groups.filter(({ kind }) => kind === 'group')) {
       for (const secret of this.#options.groupSecrets) {
@@ -160,29 +168,64 @@ export class SqlRestores implements AsyncDisposable {
   }
 }
 
-/** A saved database returns to its own group or else, as after a change of the key, to the only one of its name. */
-function targetOf(
-  { saved }: PreparedDatabase,
-  all: readonly PreparedDatabase[],
-  running: readonly RunningSql[],
-  filter: CollectionFilter,
-): RunningSql {
-  const own = running.find(({ state }) => state.id === saved?.group)
+/** A saved database returns to its own group. If that has gone, as after a change of the key, it goes to the only other one of its name. */
+function targetOf(saved: SavedFile, running: readonly RunningSql[], { groups }: Overview, savedGroups: ReadonlySet<GroupId>): RunningSql {
+  const own = running.find(({ state }) => state.id === saved.group)
   if (own !== undefined) return own
-  const fitting = running.filter(({ state: { name, id } }) =>
-    saved === undefined
-      ? passes({ name, kind: 'group', group: id }, filter)
-      : name === saved.name && !all.some((each) => each.saved?.group === id),
-  )
-  const [target, ...others] = fitting
-  if (target !== undefined && others.length === 0) return target
-  if (target !== undefined) throw refused(`the keys fit ${fitting.length} running databases; give only the key of the one to replace`)
-  const called = saved?.name === undefined ? '' : ` called ${quoted(saved.name)}`
-  const selected = saved === undefined && running.length > 0 ? ' that --only and --exclude select' : ''
-  const machine = saved === undefined ? `. To restore a group with its own sqliteMachine, ${OWN_MACHINE_STEPS}` : ''
+  const id = shortId(saved.group)
+  const title = `the ${collectionTitle(saved)} (${id}) of the file`
+  const isRunning = groups.some((group) => group.id === saved.group && hasRunningMember(group))
+  if (running.length === 0) {
+    const called = saved.name === undefined ? '' : ` called ${quoted(saved.name)}`
+    const start = isRunning ? '' : 'start the program first, and '
+    throw refused(`no running database of openSql${called} has this key; for ${title}, ${start}${GIVE_KEY}, ${WITH_SETUP}`)
+  }
+  if (isRunning)
+    throw refused(
+      `${title} is running, but its key is missing; ${GIVE_KEY}, ${WITH_SETUP}, or skip it with --exclude ${id}. To load it into another database, write it to a file with --only ${id} --extract PATH, and restore that file with --only and the id of that database`,
+    )
+  const target = onlyOne(running.filter(({ state }) => state.name === saved.name && !savedGroups.has(state.id)))
+  if (target !== undefined) return target
   throw refused(
-    `no running database of openSql${called}${selected} has this key; start the program first, and ${GIVE_KEY}, with --setup if they require tickets${machine}`,
+    `${title} is not running, and no key fits a new database of its name; start the program first, and ${GIVE_KEY}, or skip it with --exclude ${id}`,
   )
+}
+
+/** Clients may keep an old key for a while after its members have gone. */
+function hasRunningMember({ holders, members }: GroupState): boolean {
+  return holders.some(({ role }) => role === 'member') || members.some(({ isReachable }) => isReachable)
+}
+
+/** A plain SQLite file has no group id, so it goes to the database that the key and the filter select. */
+function targetOfPlain(running: readonly RunningSql[], filter: CollectionFilter): RunningSql {
+  const target = onlyOne(running.filter(({ state: { name, id } }) => passes({ name, kind: 'group', group: id }, filter)))
+  if (target !== undefined) return target
+  const selected = running.length > 0 ? ' that --only and --exclude select' : ''
+  throw refused(
+    `no running database of openSql${selected} has this key; start the program first, and ${GIVE_KEY}, ${WITH_SETUP}. To restore a group with its own sqliteMachine, ${OWN_MACHINE_STEPS}`,
+  )
+}
+
+/** Throws if a plain file is from another running group than `target`, unless `--only` chooses the target in its place. */
+function assertOwnOrChosen(
+  { lineage, hasOwnMachine }: PreparedDatabase,
+  target: GroupState,
+  { nodes }: Overview,
+  { only }: CollectionFilter,
+): void {
+  if (lineage === undefined || hasOwnMachine) return
+  const own = nodes.flatMap(({ report }) => report?.groups ?? []).find((group) => group.lineage === lineage)
+  if (own === undefined || own.id === target.id) return
+  const source = { name: own.name, kind: 'group', group: own.id }
+  if (only.length > 0 && !only.some((word) => matches(source, word))) return
+  throw refused(
+    `the file is from the ${collectionTitle(source)} (${shortId(own.id)}), which is running, but its key is missing; ${GIVE_KEY}. To replace the ${sqlTitle(target)} (${shortId(target.id)}) instead, pass --only ${shortId(target.id)}`,
+  )
+}
+
+function onlyOne(fitting: readonly RunningSql[]): RunningSql | undefined {
+  if (fitting.length > 1) throw refused(`the keys fit ${fitting.length} running databases; give only the key of the one to replace`)
+  return fitting[0]
 }
 
 function assertServes(state: GroupState): void {

@@ -1,5 +1,5 @@
 import { concatItems, splitSnapshot, storedCollection, storeIdOf } from '@mosaik/collections/internal'
-import { shortId } from '@mosaik/core'
+import { type GroupId, shortId } from '@mosaik/core'
 import { type Database, MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
@@ -14,6 +14,10 @@ export interface TargetOptions extends Pick<CopyOptions, 'secrets' | 'signal'> {
   readonly database?: string | false | undefined
   /** Names that the file may lack, as it does for a standalone collection with a secret. */
   readonly names?: readonly string[]
+  /** Whether the collections of a database with a secret may go into standalone collections without one (`--drop-secret`). */
+  readonly dropSecret?: boolean
+  /** The ids of all groups of the file, selected or not. */
+  readonly savedGroups?: ReadonlySet<GroupId>
 }
 
 interface Joined {
@@ -43,13 +47,18 @@ export class RestoreTargets {
     const own = saved.database && nameOrIdOf(saved.database)
     const name = this.#options.database ?? own ?? false
     const target = name === false ? standaloneTarget(saved, all, this.#overview) : await this.#inDatabase(saved, name)
+    if (this.#options.database === undefined && target.group !== saved.group && this.#options.savedGroups?.has(target.group) === true)
+      throw refused(
+        `its group ${shortId(saved.group)} is not running, and the running one of that name is another group of the file; start the program first, or pass --exclude ${shortId(saved.group)}`,
+      )
+    if (!saved.definition.hasSecret || target.definition.hasSecret) return target
     // A database has one secret for all its collections, also for those that had none before they moved in.
     const isMovingOut = name === false && saved.database !== undefined
-    if (saved.definition.hasSecret && !target.definition.hasSecret && !isMovingOut)
-      throw refused(
-        `the collection was saved with a secret, but the running collection has none; give its ${name === false ? 'definition' : 'database'} a secret`,
-      )
-    return target
+    if (isMovingOut && this.#options.dropSecret === true) return target
+    const orFlag = isMovingOut ? ', or pass --drop-secret to let every node of the network read its entries' : ''
+    throw refused(
+      `the collection was saved with a secret, but the running collection has none; give its ${name === false ? 'definition' : 'database'} a secret${orFlag}`,
+    )
   }
 
   /** Returns the current contents of a target. */
