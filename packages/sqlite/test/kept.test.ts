@@ -1,6 +1,6 @@
 /** The files that a member keeps, and those that it does without. */
-import { readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { fileLog, groupKey } from '@mosaik/raft'
 import { expect, it, vi } from 'vitest'
@@ -123,6 +123,15 @@ it('a backup removes the part of a killed one, and no other file', async () => {
   const backUp = () => cluster.members[0].group.backup({ to: join(directory, 'backup.db') })
   await cluster.run(Promise.all([backUp(), backUp()]))
   expect(readdirSync(directory).sort()).toEqual(['backup.db', ...others])
+})
+
+it.each(['-wal', '-journal'])('a backup is not written beside the %s file of another database', async (ending) => {
+  const cluster = await startCluster()
+  const to = join(temporary(), 'shop.db')
+  for (const path of [to, to + ending]) writeFileSync(path, 'earlier')
+  const refusal = { code: 'ERR_STORAGE', message: expect.stringContaining(`${to}${ending} is the journal of another database`) }
+  await expect(cluster.run(cluster.members[0].group.backup({ to }))).rejects.toMatchObject(refusal)
+  expect([readFileSync(to, 'utf8'), readdirSync(dirname(to))]).toEqual(['earlier', ['shop.db', `shop.db${ending}`]])
 })
 
 it('of two imported files, neither counts as containing the other', async () => {

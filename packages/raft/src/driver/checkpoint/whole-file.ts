@@ -1,5 +1,6 @@
 import { basename, dirname } from 'node:path'
 import type { Disk } from '@mosaik/core'
+import { assertNoJournal } from '@mosaik/core/internal'
 
 /** Bytes after which a file is synced, while the next ones are written. One large sync at its end would hold up the log's writes. */
 const SYNC_BYTES = 8 * 1024 * 1024
@@ -23,9 +24,11 @@ export async function writeWhole(files: Files, to: string, pieces: Iterable<Uint
   const part = `${to}.${options.id}.part`
   unfinished.add(basename(part))
   try {
+    await assertNoJournal(files, to)
     await removeParts(files, to).catch(() => {}) // a directory may allow only new files
     const bytes = await writePieces(files, part, pieces, options.signal)
     await options.verify?.(part, options.signal)
+    await assertNoJournal(files, to) // a program may have opened the earlier file meanwhile
     await files.rename(part, to)
     await files.syncDirectory(dirname(to))
     return bytes
