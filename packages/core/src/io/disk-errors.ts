@@ -1,3 +1,5 @@
+// oxlint-disable-next-line no-restricted-imports -- the numbers of errors are constants of the platform
+import { constants } from 'node:os'
 import type { Clock } from '../time/clock.ts'
 import type { Disk } from './disk.ts'
 
@@ -7,7 +9,7 @@ const MAX_CAUSES = 8
 
 /**
  * A kind of error that can pass without a change to the stored data:
- * - `full`: the disk has no free space.
+ * - `full`: the disk has no free space, or a quota is exceeded.
  * - `busy`: another program has the file open.
  * - `denied`: a permission is missing. Windows also reports some busy files in this way.
  * - `read-only`: the file system is mounted so, perhaps after an error of the device.
@@ -27,11 +29,18 @@ const TROUBLES = new Map<unknown, DiskTrouble>([
   ...['EIO', 'EMFILE', 'ENFILE', 'ENOMEM', 'ESTALE', 'ETIMEDOUT'].map((code) => [code, 'failing'] as const),
 ])
 
+/** Node has no `code` for these two errors, so only their negated numbers in `errno` identify them. */
+const TROUBLES_BY_ERRNO = new Map<unknown, DiskTrouble>([
+  [-constants.errno.EDQUOT, 'full'],
+  [-constants.errno.ESTALE, 'failing'],
+])
+
 /** Classifies the system error among `error` and its causes. Returns undefined if there is none that can pass. */
 export function diskTroubleOf(error: unknown): DiskTrouble | undefined {
   let cause = error
   for (let depth = 0; depth < MAX_CAUSES && cause instanceof Error; depth++) {
-    const trouble = TROUBLES.get((cause as { code?: unknown }).code)
+    const { code, errno } = cause as { code?: unknown; errno?: unknown }
+    const trouble = TROUBLES.get(code) ?? TROUBLES_BY_ERRNO.get(errno)
     if (trouble !== undefined) return trouble
     cause = cause.cause
   }

@@ -47,7 +47,7 @@ export interface Disk {
   lock(path: string): Promise<DiskLock>
   /**
    * Returns the size and free space of the file system that contains `directory`. Optional, since a disk may not know
-   * them.
+   * them. It rejects for a file system that does not report them.
    */
   space?(directory: string): Promise<DiskSpace>
   /**

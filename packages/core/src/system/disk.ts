@@ -1,6 +1,7 @@
 import { constants, type Stats } from 'node:fs'
 import { lstat, mkdir, readdir, rename, rm, rmdir, stat, statfs } from 'node:fs/promises'
 import { dirname, isAbsolute, resolve } from 'node:path'
+import { bytesOfVolume } from '../io/disk-space.ts'
 import type { Disk, DiskFile } from '../io/disk.ts'
 import { besidePool, type FileCall, inPool } from './file-threads.ts'
 import { lock } from './lock.ts'
@@ -27,10 +28,8 @@ export const systemDisk: Disk = {
   syncDirectory,
   lock,
   space: async (directory) => {
-    const [{ dev }, { bavail, blocks, bsize, frsize }] = await Promise.all([stat(directory), statfs(directory)])
-    // Blocks are counted in fragments, whose size older versions of Node do not report.
-    const unit = frsize || bsize
-    return { device: String(dev), free: bavail * unit, size: blocks * unit }
+    const [{ dev }, counts] = await Promise.all([stat(directory), statfs(directory)])
+    return { device: String(dev), ...bytesOfVolume(counts) }
   },
 }
 

@@ -7,16 +7,27 @@ import {
   openSync,
   readSync,
   renameSync,
+  statfsSync,
   statSync,
   unlinkSync,
   writeFileSync,
 } from 'node:fs'
 import { sep } from 'node:path'
+import { bytesOfVolume } from '@mosaik/core/internal'
 
 /** Number of bytes after which a growing file is synced, so that no sync blocks the event loop for long. */
 const SYNC_BYTES = 2 * 2 ** 20
 
 export const fileBytes = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0
+
+/** Returns the free bytes on the volume of `path`, or `Infinity` if it does not report them. The log treats such a volume alike. */
+export function freeBytesAt(path: string): number {
+  try {
+    return bytesOfVolume(statfsSync(path)).free
+  } catch {
+    return Infinity
+  }
+}
 
 export function withFile<Result>(path: string, flags: string, use: (fd: number) => Result): Result {
   const fd = openSync(path, flags, 0o600)

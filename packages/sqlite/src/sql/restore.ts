@@ -1,7 +1,7 @@
 /** The half of a restore that `mosaik restore` runs: it prepares a file, stages it through the log, and has it replace the database. */
 import { closeSync, openSync, rmSync } from 'node:fs'
 import { type Clock, MosaikError, sleep } from '@mosaik/core'
-import { abortable } from '@mosaik/core/internal'
+import { abortable, diskTroubleOf } from '@mosaik/core/internal'
 import { lineageOfNote } from '@mosaik/raft/internal'
 import { DatabaseFile, hasWriters } from '../driver/database-file.ts'
 import { correctQuotesOnce } from '../driver/double-quotes.ts'
@@ -74,7 +74,7 @@ export async function prepareRestore(from: string, to: string, options: PrepareO
   } catch (cause) {
     signal.throwIfAborted()
     const failure = localFailure(cause, to) ?? (cause as Error)
-    const isOfSystem = /^E[A-Z]+$/.test(String((failure as { code?: unknown }).code))
+    const isOfSystem = diskTroubleOf(failure) !== undefined || /^E[A-Z]+$/.test(String((failure as { code?: unknown }).code))
     throw isOfSystem || MosaikError.is(failure, 'ERR_INVALID_DATUM') ? failure : unusable(from, cause)
   }
 }

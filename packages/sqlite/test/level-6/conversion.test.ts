@@ -52,6 +52,52 @@ it.each([
   expect([fs.statSync(path).mode & 0o777, convert(path)]).toEqual([0o600, undefined])
 })
 
+describe('a file of schema format 1', () => {
+  const ROWS = "INSERT INTO notes (rowid, day, text) VALUES (7, 1, 'a'), (3, 2, 'b'), (90, 3, 'c')"
+
+  function oldFile(schema) {
+    const path = foreignFile('CREATE TABLE settings (name, value)')
+    const bytes = fs.readFileSync(path)
+    bytes.writeUInt32BE(1, 44)
+    fs.writeFileSync(path, bytes)
+    run(path, `${schema}; ${ROWS}`)
+    return path
+  }
+
+  it.each([
+    ['CREATE TABLE notes (day, text); CREATE INDEX newest ON notes (day DESC)', 'index newest'],
+    ['CREATE TABLE notes (day, text, UNIQUE (text, day desc))', 'index sqlite_autoindex_notes_1'],
+    ['CREATE TABLE notes (day INTEGER PRIMARY KEY DESC, text)', 'index sqlite_autoindex_notes_1'],
+  ])('stays as it is if a copy would change its rowids: %s', async (schema, index) => {
+    const path = oldFile(schema)
+    const before = fs.readFileSync(path)
+    expect(await convert(path)).toMatch(new RegExp(`${index} .*rowids of the table notes`))
+    expect(fs.readFileSync(path).equals(before)).toBe(true)
+  })
+
+  it.each([
+    'CREATE TABLE notes (day, text, desc); CREATE INDEX oldest ON notes (day, desc)',
+    'CREATE TABLE notes (id INTEGER PRIMARY KEY, day, text); CREATE INDEX newest ON notes (day DESC)',
+  ])('is converted if it keeps its rowids: %s', async (schema) => {
+    const path = oldFile(schema)
+    expect([await convert(path), isConverted(path)]).toEqual([undefined, true])
+    expect(rowsOf(path, 'SELECT rowid || text FROM notes ORDER BY day DESC').join()).toBe('90c,3b,7a')
+  })
+})
+
+it.each([
+  [
+    'counts its free space in fragments',
+    { bsize: 2 ** 20, frsize: 4_096, bavail: 1 },
+    'a copy needs 9012 bytes, and only 4096 are free; enlarge the volume',
+  ],
+  ['reports no size', { blocks: 0, bavail: 0 }, undefined],
+])('a conversion on a volume that %s', async (_, counts, obstacle) => {
+  const path = foreignFile('CREATE TABLE t (v)')
+  mockFiles('statfsSync', (statfs, at) => ({ ...statfs(at), ...counts }))
+  expect(await convert(path)).toBe(obstacle)
+})
+
 describe('a large file', { tags: ['slow'] }, () => {
   const large = () => foreignFile(`${GAPS}; CREATE TABLE t (v); ${manyRows(5_000)}; DELETE FROM t WHERE rowid % 3 = 0`)
 
