@@ -4,7 +4,7 @@ import type { OutboxCursor } from '@mosaik/collections/internal'
 import { MosaikError } from '@mosaik/core'
 import { check, logOnly, withoutContext } from '@mosaik/core/internal'
 import type { OutboxContext } from './context.ts'
-import { completedToken, completeStatement, type WrittenStatement } from './statements.ts'
+import { completedTokens, completeStatement, type WrittenStatement } from './statements.ts'
 import { PAGE_ROWS, type Row, rowKeyOf } from './table.ts'
 import type { JobStatement, Outbox } from './types.ts'
 
@@ -48,8 +48,9 @@ export class JobRuns<T, R> {
   }
 
   onStored(statements: readonly WrittenStatement[]): void {
-    for (const statement of statements) {
-      const run = this.#running.get(completedToken(statement) ?? '')
+    if (this.#running.size === 0) return
+    for (const token of completedTokens(statements)) {
+      const run = this.#running.get(token)
       if (run !== undefined) run.isStored = true
     }
   }

@@ -154,6 +154,20 @@ describe('adding', () => {
       expect(started).toEqual([1, 2])
     }))
 
+  it("gives a handler the exact integers of a trigger's row, or rejects the row", () =>
+    inShop(async ({ pod, sql, wait }) => {
+      const seen = []
+      const mails = await outboxOf(pod)
+      mails.work(({ data }) => void seen.push(data))
+      await outboxOf(pod, defineWorkQueue('numbers', { data: z.object({ n: z.number() }) }))
+      await sql.execute(`INSERT INTO mosaik_jobs (queue, data) VALUES ('mails', 9223372036854775807),
+        ('mails', json_array(9007199254740991, 9007199254740992, json_object('n', -9223372036854775807), 1e300, '9007199254740993')),
+        ('numbers', json_object('n', 9007199254740993))`)
+      await wait(6_000)
+      expect(seen).toEqual([2n ** 63n - 1n, [2 ** 53 - 1, 2n ** 53n, { n: 1n - 2n ** 63n }, 1e300, '9007199254740993']])
+      expect(await column(sql, "SELECT error FROM mosaik_jobs WHERE state = 'rejected'")).toEqual([expect.stringContaining('bigint')])
+    }))
+
   it('starts the job of a dead adder within 5.2 s', () =>
     inShop(async ({ pod, other, wait, kill }) => {
       const mails = await outboxOf(pod)
@@ -387,6 +401,21 @@ describe('completing', () => {
       await wait(1_000)
       expect(JSON.stringify([...queue.jobs()])).toMatch(/"failed".*has not committed/)
     }))
+
+  it.each(['ROLLBACK TO nested', '/* undo */ rollback transaction to savepoint nested'])('fails the attempt after %s', (undo) =>
+    inShop(async ({ pod, sql, wait }) => {
+      const mails = await outboxOf(pod)
+      mails.work(async (job) => {
+        using tx = await sql.transaction()
+        await tx.batch(['SAVEPOINT nested', ['INSERT INTO effects VALUES (?)', [job.attempt]], mails.toComplete(job)])
+        await tx.execute(job.attempt === 1 ? undo : 'RELEASE nested')
+        await tx.commit()
+      })
+      await sql.execute(mails.toAdd({ n: 1 }))
+      await wait(10_000)
+      expect(await effectsIn(sql)).toEqual([2])
+    }),
+  )
 
   it('reads a row only once if the handler commits', () =>
     inShop(async ({ pod, sql, wait }) => {
