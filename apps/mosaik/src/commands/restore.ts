@@ -45,6 +45,8 @@ interface Selected {
   /** Undefined for a plain SQLite file. */
   readonly createdAt: string | undefined
   readonly collections: readonly SavedCollection[]
+  /** The collections of the file, also those that the flags leave out. */
+  readonly inFile: readonly SavedCollection[]
   readonly groups: readonly SavedGroup[]
   readonly missing: Backup['missing']
   /** The ids of all groups of the file, selected or not. */
@@ -119,7 +121,7 @@ function selectIn(file: Backup | PlainDatabase, { options, logger }: Run<Restore
   if ('path' in file) {
     const isSkipped = options.check !== true && options.exclude.includes(PLAIN_NAME)
     const files = isSkipped ? [] : [{ path: file.path, saved: undefined }]
-    return { createdAt: undefined, collections: [], groups: [], files, missing: [], savedGroups: new Set() }
+    return { createdAt: undefined, collections: [], inFile: [], groups: [], files, missing: [], savedGroups: new Set() }
   }
   const { createdAt, collections, groups = [], files = [], missing } = file
   const all = [...collections, ...groups, ...files]
@@ -135,6 +137,7 @@ function selectIn(file: Backup | PlainDatabase, { options, logger }: Run<Restore
     missing,
     savedGroups: new Set(all.map(({ group }) => group)),
     collections: collections.filter((each) => selected.has(each)),
+    inFile: collections,
     groups: groups.filter((each) => selected.has(each)),
     files: files.filter((each) => selected.has(each)).map((saved) => ({ path: saved.path, saved })),
   }
@@ -277,6 +280,8 @@ async function write(run: Run<RestoreFlags>, selected: Selected, files: readonly
       createdAt,
       age: options.age,
       first,
+      inFile: selected.inFile,
+      withSql: files.length > 0,
     })
   } catch (cause) {
     if (replaced.length === 0) throw cause

@@ -24,9 +24,10 @@ export async function poll(context: OutboxContext, relay: Relay): Promise<void> 
   }
   // A client's copy of the cursor has not arrived before this, so every row would seem to wait.
   await Promise.race([cursors.when.online({ signal }), sleep(clock, POLL_MS, { signal })]).catch(() => {})
-  while (!signal.aborted) {
+  for (; !signal.aborted; await sleep(clock, POLL_MS, { signal }).catch(() => {})) {
     try {
       const cursor = cursors.get(name)
+      if (cursor?.isPaused === true) continue // all rows would seem to wait
       const canSweep = cursor !== undefined && cursors.isOnline && !isSweeping
       const survey = await table.survey(cursor, sweep.after)
       if (signal.aborted) break
@@ -40,7 +41,7 @@ export async function poll(context: OutboxContext, relay: Relay): Promise<void> 
       if (canSweep) {
         isSweeping = true
         void sweep
-          .run(cursor, survey.pages)
+          .run(cursor, survey)
           .catch(onSweepFailure)
           .finally(() => (isSweeping = false))
       }
@@ -50,7 +51,6 @@ export async function poll(context: OutboxContext, relay: Relay): Promise<void> 
       // A migration has dropped the table, or a restore has brought a database without it. The next read reports a failure.
       if (reasonOfError(error) === 'no-such-table') await table.create().catch(() => {})
     }
-    await sleep(clock, POLL_MS, { signal }).catch(() => {})
   }
   metrics.close()
   staging.report(undefined)

@@ -106,6 +106,7 @@ export class Relay {
     const { name, db, cursors, table, signal } = this.#context
     if (!cursors.isOnline) await cursors.when.online({ signal })
     const from = cursors.get(name)
+    if (from?.isPaused === true) return false
     const began = db.endpoint.clock.monotonic()
     const page = await table.after(from, this.#limit)
     if (page === undefined) return await this.#startOver(from as OutboxCursor).then(() => true)
@@ -118,7 +119,7 @@ export class Relay {
     const { result: isOvertaken } = await db.transaction((tx) => {
       if (tx.in(cursors).get(name)?.token !== from?.token) return true
       for (const add of adds.values()) add(tx)
-      tx.in(cursors).set(name, { seq: last.seq, token: last.token })
+      tx.in(cursors).set(name, cursorAt(last))
       return false
     })
     if (isOvertaken) await this.#giveWay(db.endpoint.clock.monotonic() - began)
@@ -139,14 +140,18 @@ export class Relay {
     }
   }
 
-  /** The outbox never deletes the cursor's row, so without it one of the two groups may have gone back in time. All open rows are due again. */
+  /** The outbox never deletes the cursor's row, so without it one of the two groups may have gone back in time. */
   async #startOver(lost: OutboxCursor): Promise<void> {
     const { name, cursors, table, warn } = this.#context
     if ((await cursors.fetch(name))?.token !== lost.token) return
     const isQueueRestored = lost.seq === 0 // see `prepareOutboxRewind`
     const cause = isQueueRestored ? 'the queue was restored' : 'its last row is gone, after a restore of SQL or a deletion'
     warn(`hands its unfinished jobs over again, because ${cause}`)
-    await table.markRestored(isQueueRestored)
-    await cursors.update(name, (cursor) => (cursor?.token === lost.token ? undefined : cursor))
+    let next: Row | undefined
+    if (lost.saved === undefined) await table.markRestored(isQueueRestored)
+    else next = await table.rewind(lost.saved)
+    await cursors.update(name, (cursor) => (cursor?.token === lost.token ? next && cursorAt(next) : cursor))
   }
 }
+
+const cursorAt = ({ seq, token, since }: Row): OutboxCursor => ({ seq, token, since })

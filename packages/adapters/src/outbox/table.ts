@@ -1,5 +1,5 @@
 /** One queue's rows in the table `mosaik_jobs`. The table is a stored format, which docs/protocol/outbox.md describes. */
-import type { OutboxBacklog, OutboxCursor, StagedJob } from '@mosaik/collections/internal'
+import type { OutboxBacklog, OutboxCursor, SavedRows, StagedJob } from '@mosaik/collections/internal'
 import type { JobStatement, OutboxSql } from './types.ts'
 
 /** Maximum size of a row's `data` or `result`. */
@@ -14,12 +14,15 @@ export const IS_UNFINISHED = "state NOT IN ('done', 'dropped')"
 const MAX_COUNT = 100_000
 const MAX_ERROR = 1_024
 const KEEP_DROPPED_MS = 86_400_000
-/** A restore empties a queue before it rewinds the cursor, so rows that were dropped this recently may never have been removed. */
+/** If a restore has not paused the outbox, rows that were dropped this recently may belong to jobs that the restore has removed. */
 const RESTORE_MS = 600_000
+/** A finished job of `add` or `schedule` is remembered for this time, because a backup may have copied the queue before it finished. */
+const KEEP_FINISHED_MS = 600_000
 /** Younger open rows are not compared with their jobs, because nearly all of them are about to finish. */
 const YOUNG_MS = 5_000
 const NOW = "CAST(unixepoch('subsec') * 1000 AS INTEGER)"
 
+const FINISHED = '"mosaik_jobs finished"'
 const SCHEMA = `CREATE TABLE IF NOT EXISTS mosaik_jobs (
   seq INTEGER PRIMARY KEY,
   token TEXT NOT NULL DEFAULT (lower(hex(randomblob(8)))),
@@ -41,12 +44,20 @@ const SCHEMA = `CREATE TABLE IF NOT EXISTS mosaik_jobs (
 ) STRICT;
 CREATE INDEX IF NOT EXISTS "mosaik_jobs by queue" ON mosaik_jobs (queue);
 CREATE INDEX IF NOT EXISTS "mosaik_jobs by state" ON mosaik_jobs (queue, state);
-CREATE UNIQUE INDEX IF NOT EXISTS "mosaik_jobs adopted" ON mosaik_jobs (queue, adopted) WHERE adopted IS NOT NULL`
+CREATE UNIQUE INDEX IF NOT EXISTS "mosaik_jobs adopted" ON mosaik_jobs (queue, adopted) WHERE adopted IS NOT NULL;
+CREATE TABLE IF NOT EXISTS ${FINISHED} (
+  queue TEXT NOT NULL,
+  adopted TEXT NOT NULL,
+  since INTEGER NOT NULL DEFAULT (${NOW}),
+  PRIMARY KEY (queue, adopted)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX IF NOT EXISTS "mosaik_jobs finished by time" ON ${FINISHED} (queue, since)`
 
 export const ROW_STATES = ['done', 'restored', 'rejected', 'open', 'dropped'] as const
 export type RowState = (typeof ROW_STATES)[number]
 
 export interface Row extends OutboxCursor {
+  readonly since: number
   readonly state: RowState
   /** The identity of a job that came from `add` or `schedule`. Such a row is never handed over. */
   readonly adopted: string | null
@@ -69,6 +80,8 @@ export interface Survey extends OutboxBacklog {
   /** The queues of the whole table that have a late row, and no finished one. */
   readonly untouched: readonly string[]
   readonly pages: Readonly<Record<RowState, Page>>
+  /** The identities of a page of finished jobs that have been remembered for long enough. */
+  readonly expired: readonly string[]
 }
 
 /** A new state for rows that are still as they were read. */
@@ -82,7 +95,7 @@ type Query = Parameters<OutboxSql['batch']>[0][number]
 type Cells = Readonly<Record<string, unknown>>
 
 // The client's `intMode` applies to integers, and may refuse those that a program has put into a row.
-const ROW = 'CAST(seq AS REAL) AS seq, token, state, adopted'
+const ROW = 'CAST(seq AS REAL) AS seq, token, CAST(since AS REAL) AS since, state, adopted'
 const JOB = `${ROW}, iif(typeof(data) = 'blob', data, CAST(data AS TEXT)) AS data, key, priority, CAST(attempts AS REAL) AS attempts,
   CAST(at AS REAL) AS at`
 const HAS_CURSOR = 'EXISTS (SELECT 1 FROM mosaik_jobs WHERE seq = ?2 AND token = ?3)'
@@ -110,6 +123,16 @@ const IS_DUE: Readonly<Record<RowState, string>> = {
   open: `since < ${NOW} - ${YOUNG_MS}`,
   dropped: `seq < ?2 AND since < ${NOW} - ${KEEP_DROPPED_MS}`,
 }
+const ACTIONS: Readonly<Record<RowChange['to'], string>> = {
+  open: `UPDATE mosaik_jobs SET state = 'open', since = ${NOW}, error = NULL`,
+  dropped: `UPDATE mosaik_jobs SET state = 'dropped', since = ${NOW}, error = NULL`,
+  // Such a row stays only for the cursor. Its job has had no effect, and must have it if a restore brings the job back.
+  done: `UPDATE mosaik_jobs SET state = 'done', since = ${NOW}, error = NULL, adopted = NULL`,
+  deleted: 'DELETE FROM mosaik_jobs',
+}
+const REMEMBER = `INSERT OR REPLACE INTO ${FINISHED} (queue, adopted) SELECT queue, adopted FROM mosaik_jobs WHERE adopted IS NOT NULL`
+const EXPIRED = `SELECT adopted FROM ${FINISHED} WHERE queue = ?1 AND since < ${NOW} - ${KEEP_FINISHED_MS} AND ${HAS_CURSOR}
+  ORDER BY since LIMIT ${PAGE_ROWS}`
 const NO_CURSOR: OutboxCursor = { seq: 0, token: '' }
 
 /** Selects the jobs of a page, but only as many as fit into 2 MiB. */
@@ -119,8 +142,10 @@ const jobsWhere = (where: string, limit: string | number): string => `SELECT ${J
   )) WHERE bytes <= ${2 * MAX_BYTES}) ORDER BY seq`
 const FROM_CURSOR = jobsWhere('queue = ?1 AND seq >= ?2', '?3')
 
+export const jobIdIn = (identity: string): string => identity.replace(/^\d*:\d+:/, '')
+
 /** Returns the id of a row's job in the queue. */
-export const jobIdOf = ({ seq, token, adopted }: Row): string => adopted?.replace(/^\d*:\d+:/, '') ?? `sql:${seq}:${token}`
+export const jobIdOf = ({ seq, token, adopted }: Row): string => (adopted === null ? `sql:${seq}:${token}` : jobIdIn(adopted))
 
 /** The reverse of `jobIdOf`. Returns undefined for a job that came from `add` or `schedule`. */
 export function rowKeyOf(id: string): OutboxCursor | undefined {
@@ -156,8 +181,9 @@ export class JobTable {
   /** Reads the backlog and a page of each state, in one call. `after` has the `seq` after which each page begins. */
   async survey(cursor: OutboxCursor = NO_CURSOR, after: Readonly<Record<RowState, number>>): Promise<Survey> {
     const pages = ROW_STATES.map((state) => this.#pageQuery(cursor, state, after[state]))
-    const backlogQuery: Query = [BACKLOG, [this.#queue, cursor.seq, cursor.token]]
-    const [backlog, untouched, ...results] = await this.#sql.batch([backlogQuery, [UNTOUCHED_QUEUES, []], ...pages])
+    const args = [this.#queue, cursor.seq, cursor.token]
+    const queries: Query[] = [[BACKLOG, args], [UNTOUCHED_QUEUES, []], [EXPIRED, args], ...pages]
+    const [backlog, untouched, expired, ...results] = await this.#sql.batch(queries)
     const { waiting, rejected, waitMs, error, isBehind } = (backlog?.rows[0] ?? {}) as Cells
     return {
       waiting: Number(waiting),
@@ -165,13 +191,29 @@ export class JobTable {
       waitMs: Number(waitMs),
       error: error as string | null,
       isBehind: Number(isBehind) === 1,
-      untouched: untouched?.rows.map((row) => (row as Cells)['name'] as string) ?? [],
+      untouched: textsOf(untouched, 'name'),
+      expired: textsOf(expired, 'adopted'),
       pages: Object.fromEntries(results.map(({ rows }, i) => [ROW_STATES[i], pageOf(rows.map(rowOf), PAGE_ROWS)])) as Survey['pages'],
     }
   }
 
   async page(cursor: OutboxCursor, state: RowState, after: number): Promise<Page> {
     return pageOf(await this.#rows(this.#pageQuery(cursor, state, after)), PAGE_ROWS)
+  }
+
+  /** Returns the next page of `Survey.expired`. */
+  async expired({ seq, token }: OutboxCursor): Promise<string[]> {
+    const [result] = await this.#sql.batch([[EXPIRED, [this.#queue, seq, token]]])
+    return textsOf(result, 'adopted')
+  }
+
+  /** Forgets the expired jobs that are `gone` from the queue. It remembers the others, and those of a restored file, for another period. */
+  async forget(expired: readonly string[], gone: readonly string[]): Promise<void> {
+    const where = 'queue = ? AND adopted IN (SELECT value FROM json_each(?))'
+    await this.#sql.batch([
+      [`DELETE FROM ${FINISHED} WHERE since > 0 AND ${where}`, [this.#queue, JSON.stringify(gone)]],
+      [`UPDATE ${FINISHED} SET since = ${NOW} WHERE ${where}`, [this.#queue, JSON.stringify(expired)]],
+    ])
   }
 
   /** Selects only rows that the queue has been given, and none if the cursor's row is missing. */
@@ -192,9 +234,11 @@ export class JobTable {
     return (await this.#rows([`SELECT ${ROW}, result FROM mosaik_jobs WHERE seq = ? AND token = ? AND state = 'done'`, [seq, token]]))[0]
   }
 
-  /** Returns the row of a job that came from `add` or `schedule`, and creates it if it is missing. */
+  /** Returns the row of a job that came from `add` or `schedule`, and creates it if it is missing. It is done if the job has finished before. */
   async adopt(identity: string): Promise<Row> {
-    const sql = `INSERT INTO mosaik_jobs (queue, adopted) VALUES (?, ?) ON CONFLICT DO UPDATE SET token = token RETURNING ${ROW}`
+    const state = `iif(EXISTS (SELECT 1 FROM ${FINISHED} WHERE queue = ?1 AND adopted = ?2), 'done', 'open')`
+    const sql = `INSERT INTO mosaik_jobs (queue, adopted, state) VALUES (?1, ?2, ${state})
+      ON CONFLICT DO UPDATE SET token = token RETURNING ${ROW}`
     return (await this.#rows([sql, [this.#queue, identity]]))[0] as Row
   }
 
@@ -206,23 +250,40 @@ export class JobTable {
 
   /** Returns the number of rows that have changed. `rows` must not be empty, and must be in order. */
   async change({ rows, from, to }: RowChange): Promise<number> {
-    const action = to === 'deleted' ? 'DELETE FROM mosaik_jobs' : `UPDATE mosaik_jobs SET state = '${to}', since = ${NOW}, error = NULL`
     const where = "queue = ? AND state = ? AND seq BETWEEN ? AND ? AND seq || ':' || token IN (SELECT value FROM json_each(?))"
     const keys = JSON.stringify(rows.map(({ seq, token }) => `${seq}:${token}`))
-    const [result] = await this.#sql.batch([
-      [`${action} WHERE ${where}`, [this.#queue, from, rows[0]?.seq ?? 0, rows.at(-1)?.seq ?? 0, keys]],
-    ])
-    return result?.rowsAffected ?? 0
+    const args = [this.#queue, from, rows[0]?.seq ?? 0, rows.at(-1)?.seq ?? 0, keys]
+    const statements: Query[] = [[`${ACTIONS[to]} WHERE ${where}`, args]]
+    if (from === 'done' && to === 'deleted' && rows.some(({ adopted }) => adopted !== null))
+      statements.unshift([`${REMEMBER} AND ${where}`, args])
+    const results = await this.#sql.batch(statements)
+    return results.at(-1)?.rowsAffected ?? 0
   }
 
   /** Marks the rows whose jobs a restore may have lost, or may show as completed. Only a restore of the queue drops rows wrongly. */
   async markRestored(isQueueRestored: boolean): Promise<void> {
     const isDue = isQueueRestored ? `state = 'open' OR state = 'dropped' AND since > ${NOW} - ${RESTORE_MS}` : "state = 'open'"
-    const sql = `UPDATE mosaik_jobs SET state = 'restored' WHERE seq IN (
-      SELECT seq FROM mosaik_jobs WHERE queue = ? AND seq > ? AND (${isDue})
+    await this.#setStates('restored', isDue)
+  }
+
+  /** Marks the rows that a restored queue has not been given, and returns the last row that it has been given, if that still exists. */
+  async rewind({ seq, since, withSql }: SavedRows): Promise<Row | undefined> {
+    const isGiven = 'seq <= ?3 AND since <= ?4 AND error IS NULL'
+    const last = `SELECT ${ROW} FROM mosaik_jobs WHERE queue = ?1 AND seq > ?2 AND ${isGiven} ORDER BY seq DESC LIMIT 1`
+    const [row] = await this.#rows([last, [this.#queue, 0, seq, since]])
+    await this.#setStates('restored', `state = 'open' AND NOT (${isGiven})`, [seq, since])
+    // A backup copies the queue before SQL, so none of these jobs can have completed in the saved queue alone.
+    if (withSql) await this.#setStates('open', `state = 'restored' AND ${isGiven}`, [seq, since])
+    return row
+  }
+
+  /** Changes all rows that meet `condition`, a page at a time. The numbers of `args` begin with 3. */
+  async #setStates(state: RowState, condition: string, args: readonly number[] = []): Promise<void> {
+    const sql = `UPDATE mosaik_jobs SET state = '${state}' WHERE seq IN (
+      SELECT seq FROM mosaik_jobs WHERE queue = ?1 AND seq > ?2 AND (${condition})
       ORDER BY seq LIMIT ${PAGE_ROWS}) RETURNING ${ROW}`
     let rows: readonly Row[] = []
-    do rows = await this.#rows([sql, [this.#queue, Math.max(0, ...rows.map(({ seq }) => seq))]])
+    do rows = await this.#rows([sql, [this.#queue, Math.max(0, ...rows.map(({ seq }) => seq)), ...args]])
     while (rows.length === PAGE_ROWS)
   }
 
@@ -232,12 +293,16 @@ export class JobTable {
   }
 }
 
+function textsOf(result: { readonly rows: readonly object[] } | undefined, column: string): string[] {
+  return result?.rows.map((row) => (row as Cells)[column] as string) ?? []
+}
+
 function rowOf(cells: object): Row {
-  const { seq, token, state, adopted, data, key, priority, attempts, at, result } = cells as Cells
+  const { seq, token, since, state, adopted, data, key, priority, attempts, at, result } = cells as Cells
   const bytesOr = <Other>(cell: unknown, other: Other): Uint8Array | Other =>
     typeof cell === 'object' && cell !== null ? new Uint8Array(cell as ArrayBuffer) : other
   const job = data === undefined ? undefined : { data: bytesOr(data, data ?? 'null'), key, priority, attempts, at }
-  return { seq, token, state, adopted, job, result: bytesOr(result, undefined) } as Row
+  return { seq, token, since, state, adopted, job, result: bytesOr(result, undefined) } as Row
 }
 
 /** A page that was cut for its size has more than `MAX_BYTES`. A character of JSON takes up to three of them. */

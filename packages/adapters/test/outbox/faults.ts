@@ -17,7 +17,7 @@ export interface Tally {
 }
 
 /** A generator of its own, so that the faults do not depend on what the nodes draw. */
-function randomOf(seed: number): (below: number) => number {
+export function randomOf(seed: number): (below: number) => number {
   let state = seed * 7_919
   return (below) => Math.floor(((state = (state * 48_271) % 2_147_483_647) / 2_147_483_647) * below)
 }
@@ -84,7 +84,7 @@ async function play(shop: Shop, seed: number): Promise<Tally> {
 }
 
 /** Causes a pause, a partition, a kill or a total outage, and ends it. Returns the pods that have restarted. */
-async function cause(shop: Shop, kind: number, pods: readonly Pod[], random: (below: number) => number): Promise<readonly Pod[]> {
+export async function cause(shop: Shop, kind: number, pods: readonly Pod[], random: (below: number) => number): Promise<readonly Pod[]> {
   const { world, wait } = shop
   const victim = pods[random(pods.length)] as Pod
   const ms = 500 + random(15_000)

@@ -23,7 +23,7 @@ import { SlotCopies } from './slot-copies.ts'
 import { DatabaseTransactions } from './transaction.ts'
 
 /** Timeout of the lease behind `holdDatabase`, ms. If the restoring process dies, the database continues after this time. */
-const HOLD_MS = 30_000
+export const HOLD_MS = 30_000
 
 /** The tasks of `Database.beforeClose`. */
 class CloseTasks {

@@ -11,7 +11,16 @@
 export { askCopy, askOpened, type CopiedCollection, type DatabaseCopy } from '../database/asking.ts'
 export { holdDatabase, storedCollection } from '../database/database.ts'
 export { databaseKeyOf } from '../database/options.ts'
-export { type OutboxCursor, OutboxCursors, outboxNameOf, prepareOutboxRewind } from '../database/outbox-cursors.ts'
+export {
+  fetchOutboxCursor,
+  type OutboxCursor,
+  OutboxCursors,
+  outboxKeyOf,
+  outboxNameOf,
+  pauseOutbox,
+  prepareOutboxRewind,
+  type SavedRows,
+} from '../database/outbox-cursors.ts'
 export type { Selection } from '../database/questions.ts'
 export { defineKind, groupKeyOf, storeIdOf } from '../definition.ts'
 export type { CollectionEntry, Downtime, SplitSnapshot } from '../kinds/format.ts'
