@@ -46,7 +46,7 @@ const noteShape = struct<Note>({
   annex: listOf(bytes, MAX_SECTIONS),
 })
 
-export function encodeNote(note: Note): Uint8Array {
+export function encodeNote(note: Note): Buffer {
   const body = canonical(toCanonical(note))
   return Buffer.concat([Uint8Array.of(FORMAT), hashOf(body), body])
 }
@@ -66,6 +66,23 @@ export function lineageOfNote(note: Uint8Array): string | undefined {
   } catch {
     return undefined
   }
+}
+
+/**
+ * Returns a note of the same size whose sections are zeros, or undefined if `note` is malformed. A restore reads no section, and the
+ * sessions have the replies to the latest commands.
+ */
+export function blankedNote(note: Uint8Array): Buffer | undefined {
+  let decoded: Note
+  try {
+    decoded = decodeNote(note)
+  } catch {
+    return undefined
+  }
+  const blank = (section: Uint8Array): Uint8Array => new Uint8Array(section.length)
+  // The stored fields are encoded again as they are, since an earlier release may have written others.
+  const stored = decodeCanonical(note.subarray(1 + HASH_BYTES)) as object as Note
+  return encodeNote({ ...stored, sections: decoded.sections.map(blank), annex: decoded.annex.map(blank) })
 }
 
 export function levelOfNote({ sections }: Note): number {

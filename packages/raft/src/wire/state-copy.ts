@@ -79,8 +79,8 @@ export function decodePiece(message: Uint8Array): { readonly complete: number; r
   return { complete: piece.readUInt32BE(), bytes: piece.subarray(COUNT_BYTES) }
 }
 
-/** Yields the messages that carry the backup of a machine on disk: the values of its items, and then an empty message. */
-export function* encodeFile(items: Iterable<SnapshotItem>): Generator<Uint8Array> {
-  for (const [, value] of items) for (let at = 0; at < value.length; at += PIECE_BYTES) yield value.subarray(at, at + PIECE_BYTES)
+/** Yields the messages that carry the backup of a machine on disk: the bytes of its file, and then an empty message. */
+export async function* encodeFile(file: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const part of file) for (let at = 0; at < part.length; at += PIECE_BYTES) yield part.subarray(at, at + PIECE_BYTES)
   yield new Uint8Array()
 }

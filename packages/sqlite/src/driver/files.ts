@@ -3,6 +3,7 @@ import {
   closeSync,
   existsSync,
   fdatasyncSync,
+  fstatSync,
   fsyncSync,
   openSync,
   readSync,
@@ -14,9 +15,13 @@ import {
 } from 'node:fs'
 import { sep } from 'node:path'
 import { bytesOfVolume } from '@mosaik/core/internal'
+import type { Image } from '../logic/page-reader.ts'
 
 /** Number of bytes after which a growing file is synced, so that no sync blocks the event loop for long. */
 const SYNC_BYTES = 2 * 2 ** 20
+
+const PAGE_SIZE_AT = 16
+const PAGE_SIZES = Array.from({ length: 8 }, (_, i) => 512 * 2 ** i)
 
 export const fileBytes = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0
 
@@ -43,6 +48,16 @@ export function readAt(fd: number, position: number, length: number): Buffer {
   const bytes = Buffer.alloc(length)
   for (let done = 0, read = -1; done < length && read !== 0; done += read) read = readSync(fd, bytes, done, length - done, position + done)
   return bytes
+}
+
+/** Returns the pages of a database that has no write-ahead log. Throws a `RangeError` if its size does not fit its header. */
+export function imageOfFile(fd: number): Image {
+  const stored = readAt(fd, PAGE_SIZE_AT, 2).readUInt16BE()
+  const pageSize = stored === 1 ? 65_536 : stored
+  const { size } = fstatSync(fd)
+  if (!PAGE_SIZES.includes(pageSize) || size % pageSize !== 0)
+    throw new RangeError(`it ends after ${size} bytes, and has pages of ${pageSize}`)
+  return { pageSize, pages: size / pageSize, read: (page, bytes) => bytes.set(readAt(fd, (page - 1) * pageSize, bytes.length)) }
 }
 
 /** Appends to a file, which is created if it is missing. */

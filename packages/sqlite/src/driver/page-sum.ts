@@ -1,8 +1,7 @@
 /** The *page sum* adds up a checksum of each page in use, except those of `_mosaik`, which stores it. It belongs to one file. */
 import { crc32 } from 'node:zlib'
-import { mix, PAGE, type PageReader } from '../logic/page-reader.ts'
+import { FILE_HEADER_BYTES, mix, PAGE, type PageReader } from '../logic/page-reader.ts'
 
-const FILE_HEADER_BYTES = 100
 /** The fields of the file's header from the schema's format to the application's id. A commit or a copy changes the others. */
 const STABLE_FIELDS = [44, 72] as const
 

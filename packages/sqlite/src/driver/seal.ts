@@ -90,6 +90,6 @@ const shapeOf = (db: DatabaseSync): Shape => ({ pageSize: pragmaNumber(db, 'page
 
 function openCopy(path: string, { pageSize, pages }: Shape): OpenImage {
   const fd = openSync(path, 'r')
-  const readPage = (page: number, bytes: Uint8Array): number => readSync(fd, bytes, 0, pageSize, (page - 1) * pageSize)
+  const readPage = (page: number, bytes: Uint8Array): number => readSync(fd, bytes, 0, bytes.length, (page - 1) * pageSize)
   return { fd, pageSize, pages, read: readPage, isInFile: () => true, close: () => closeSync(fd) }
 }

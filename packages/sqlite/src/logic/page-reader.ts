@@ -1,21 +1,28 @@
-/** Reads the pages of a SQLite file that has a pointer map: https://sqlite.org/fileformat2.html#pointer_map_or_ptrmap_pages */
+/** Reads the pages of a SQLite file. The methods that tell a page's purpose need a pointer map: https://sqlite.org/fileformat2.html#pointer_map_or_ptrmap_pages */
 
 /** The kinds of entries in the pointer map. */
 const ENTRY = { root: 1, free: 2, firstOverflow: 3, laterOverflow: 4, branch: 5 } as const
 const ENTRY_BYTES = 5
-/** The kinds of b-tree pages that hold rows. The first two are those of a table without rowids. */
-export const PAGE = { indexInterior: 2, indexLeaf: 10, tableLeaf: 13 } as const
+/** The kinds of b-tree pages. The first two are also those of a table without rowids, and all but the last hold rows. */
+export const PAGE = { indexInterior: 2, indexLeaf: 10, tableLeaf: 13, tableInterior: 5 } as const
 /** SQLite never uses the page that has this byte. */
 const LOCK_BYTE = 2 ** 30
 /** SQLite's limit. It ends the walk through a damaged map. */
-const MAX_DEPTH = 20
+export const MAX_DEPTH = 20
+export const FILE_HEADER_BYTES = 100
 const RESERVED_BYTES_AT = 20
+export const PAGE_COUNT_AT = 28
+/** The field of the file's header that is zero without `auto_vacuum`. */
+export const LARGEST_ROOT_AT = 52
+
+/** Returns the position of a b-tree page's header. */
+export const treeHeaderAt = (page: number): number => (page === 1 ? FILE_HEADER_BYTES : 0)
 
 /** A database at one commit. */
 export interface Image {
   readonly pageSize: number
   readonly pages: number
-  /** Fills `bytes` with a page. Pages count from 1. */
+  /** Fills `bytes` with a page. Pages count from 1. A view or a closed file also fills larger `bytes`, with the pages that follow. */
   read(page: number, bytes: Uint8Array): void
 }
 
@@ -30,6 +37,7 @@ export class PageReader {
   readonly image: Image
   /** Size of a page without the bytes that are reserved at its end. */
   readonly usable: number
+  readonly hasPointerMap: boolean
   readonly #maps = new Map<number, Buffer>()
   readonly #bytes: Buffer
   #loaded = 0
@@ -38,6 +46,7 @@ export class PageReader {
     this.image = image
     this.#bytes = Buffer.alloc(image.pageSize)
     this.usable = image.pageSize - this.load(1).readUInt8(RESERVED_BYTES_AT)
+    this.hasPointerMap = this.load(1).readUInt32BE(LARGEST_ROOT_AT) !== 0
   }
 
   /** Returns a page's bytes, which the next call overwrites. */
@@ -52,6 +61,19 @@ export class PageReader {
     const span = Math.floor(this.usable / ENTRY_BYTES) + 1
     const map = Math.floor((page - 2) / span) * span + 2
     return map === LOCK_BYTE / this.image.pageSize + 1 ? map + 1 : map
+  }
+
+  /** Returns the first page after the end of the file that SQLite does not set aside for the pointer map or its locks. */
+  nextUsablePage(): number {
+    let page = this.image.pages + 1
+    while (page === LOCK_BYTE / this.image.pageSize + 1 || (this.hasPointerMap && page === this.mapOf(page))) page++
+    return page
+  }
+
+  /** Writes the entry of a free page into `map`, which is a copy of its page of the pointer map. */
+  markAsFree(page: number, map: Buffer): void {
+    const at = ENTRY_BYTES * (page - this.mapOf(page) - 1)
+    map.fill(0, at, at + ENTRY_BYTES).writeUInt8(ENTRY.free, at)
   }
 
   /** Whether a page belongs to a table or an index. */

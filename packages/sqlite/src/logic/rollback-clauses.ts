@@ -24,6 +24,13 @@ export interface Conflict {
 
 export const isConflict = (error: unknown): error is Error & Conflict => ((Object(error) as Conflict).errcode & 255) === CONSTRAINT
 
+/** Undoes `withoutRollbacks` in a text of the schema. A mark in a string or a comment stays. */
+export function withRollbacks(sql: string): string {
+  if (!sql.includes(MARKED_ABORT)) return sql
+  const keywords = masked(sql)
+  return sql.replaceAll(MARKED_ABORT, (mark, at: number) => (keywords.endsWith('ABORT', at + mark.length) ? 'ROLLBACK' : mark))
+}
+
 /** Returns what follows each of the restored ROLLBACKs that `start` precedes. A mark in a string or a comment does not count. */
 function textsAfter(start: string, sql: string): string[] {
   const restored = sql.replaceAll(MARKED_ABORT, 'ROLLBACK')

@@ -3,6 +3,7 @@ import { closeSync, openSync, rmSync } from 'node:fs'
 import { type Clock, MosaikError, sleep } from '@mosaik/core'
 import { abortable, diskTroubleOf } from '@mosaik/core/internal'
 import { lineageOfNote } from '@mosaik/raft/internal'
+import { hasChecksum } from '../driver/backup-checksum.ts'
 import { DatabaseFile, hasWriters } from '../driver/database-file.ts'
 import { correctQuotesOnce } from '../driver/double-quotes.ts'
 import { fileBytes, readAt } from '../driver/files.ts'
@@ -52,6 +53,8 @@ export interface PreparedCopy {
   readonly warnings: readonly string[]
   /** Whether the original is recognizably the state of a `sqliteMachine`. */
   readonly hasOwnMachine: boolean
+  /** Whether the original has matched the checksum of a backup. A file that another program has written or edited has none. */
+  readonly isVerified: boolean
   /** The lineage of the group that has written the original. Undefined for the file of another program. */
   readonly lineage: string | undefined
 }
@@ -65,12 +68,13 @@ export async function prepareRestore(from: string, to: string, options: PrepareO
   const note = noteOfBackup(from)
   try {
     const hasOwnMachine = isOfOwnMachine(from)
+    const isVerified = hasChecksum(from)
     await copyBackup(from, to, signal)
     if (isCopy) rmSync(from)
     const warnings = raiseToLevel(to)
     await sealCopy(to, { signal, mustBlock })
     new DatabaseFile(to).close()
-    return { bytes: fileBytes(to), warnings, hasOwnMachine, lineage: note && lineageOfNote(note) }
+    return { bytes: fileBytes(to), warnings, hasOwnMachine, isVerified, lineage: note && lineageOfNote(note) }
   } catch (cause) {
     signal.throwIfAborted()
     const failure = localFailure(cause, to) ?? (cause as Error)

@@ -9,7 +9,7 @@ import type { CallLimits } from '../calls/call.ts'
 import type { DriverContext } from '../context.ts'
 import type { GuardedMachine } from '../machine/guarded-machine.ts'
 import type { InitialState } from '../state/backup.ts'
-import type { StateKeeper } from '../state/state-keeper.ts'
+import type { BackupView, StateKeeper } from '../state/state-keeper.ts'
 import { isDamage } from './damage.ts'
 import { GuardedDisk } from './guarded-disk.ts'
 import { writeWhole } from './whole-file.ts'
@@ -32,8 +32,9 @@ export async function saveBackup(
   const { disk } = member.env.store.location as NonNullable<LogStore['location']>
   const view = await member.snapshots.openBackup(limits)
   try {
-    const values = Iterator.from(view.items()).map(([, value]) => value)
-    const bytes = await writeWhole(disk.realFiles ?? disk, to, values, { id: member.newId(), signal: limits.signal, verify: view.verify })
+    // A file with the unchanged bytes of the state shows any damage by itself.
+    const pieces = view.backup === undefined ? valuesOf(view) : whileVerified(view, view.backup(), limits.signal)
+    const bytes = await writeWhole(disk.realFiles ?? disk, to, pieces, { id: member.newId(), signal: limits.signal, verify: view.verify })
     return { index: view.head.index, bytes }
   } catch (cause) {
     limits.signal?.throwIfAborted()
@@ -42,6 +43,35 @@ export async function saveBackup(
   } finally {
     view.close()
   }
+}
+
+/** Returns the unchanged bytes of a view's state. */
+export function valuesOf(view: Pick<BackupView, 'items'>): Iterable<Uint8Array> {
+  return Iterator.from(view.items()).map(([, value]) => value)
+}
+
+/** Yields the `pieces` of a view. It holds back the last one until the check of the view's source, which runs meanwhile, has passed. */
+export async function* whileVerified(
+  view: Pick<BackupView, 'items' | 'verify'>,
+  pieces: Iterable<Uint8Array>,
+  signal?: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const verified = view.verify?.(undefined, signal)
+  verified?.catch(() => {}) // it is awaited below, unless the caller has gone
+  let last: Uint8Array | undefined
+  try {
+    for (const piece of pieces) {
+      if (last !== undefined) yield last
+      last = piece
+    }
+  } catch (error) {
+    await verified // damage is the better explanation
+    throw error
+  }
+  await verified
+  // This throws if the state has been replaced, in which case the check may have seen its successor.
+  Iterator.from(view.items()).next()
+  if (last !== undefined) yield last
 }
 
 /** Checks the file in `restore.from`. Throws `ERR_INVALID_DATUM` and `ERR_INVALID_OPTION`. */

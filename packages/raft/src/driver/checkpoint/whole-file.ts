@@ -6,6 +6,7 @@ import { assertNoJournal } from '@mosaik/core/internal'
 const SYNC_BYTES = 8 * 1024 * 1024
 const PART_ENDING = /\.[\da-f]{16}\.part$/
 
+type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>
 export type Files = NonNullable<Disk['realFiles']>
 
 interface WholeFileOptions {
@@ -20,7 +21,7 @@ interface WholeFileOptions {
 const unfinished = new Set<string>()
 
 /** Replaces the file `to` atomically and durably, and returns its size. It first removes what killed attempts have left. */
-export async function writeWhole(files: Files, to: string, pieces: Iterable<Uint8Array>, options: WholeFileOptions): Promise<number> {
+export async function writeWhole(files: Files, to: string, pieces: Pieces, options: WholeFileOptions): Promise<number> {
   const part = `${to}.${options.id}.part`
   unfinished.add(basename(part))
   try {
@@ -47,13 +48,13 @@ async function removeParts(files: Files, to: string): Promise<void> {
   }
 }
 
-async function writePieces(files: Files, path: string, pieces: Iterable<Uint8Array>, signal: AbortSignal | undefined): Promise<number> {
+async function writePieces(files: Files, path: string, pieces: Pieces, signal: AbortSignal | undefined): Promise<number> {
   const file = await files.open(path, 'create')
   let bytes = 0
   let synced = 0
   let syncing: Promise<void> | undefined
   try {
-    for (const piece of pieces) {
+    for await (const piece of pieces) {
       signal?.throwIfAborted()
       await file.write(bytes, piece)
       bytes += piece.length

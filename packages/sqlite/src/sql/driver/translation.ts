@@ -1,5 +1,6 @@
 /** Makes the members, which all clients share, act as one client's own connection. The commands and queries stay those of 0.11. */
 import { keyNeedOf } from '../../logic/key-clauses.ts'
+import { withRollbacks } from '../../logic/rollback-clauses.ts'
 import { mayReadCatalog, rewriteRead, type RewrittenRead } from '../logic/user-catalog.ts'
 import type { Outcome, Statement, StatementResult } from '../wire/messages.ts'
 import type { SqlCalls } from './calls.ts'
@@ -37,7 +38,9 @@ export function translate(calls: SqlCalls, given: readonly Statement[], route: R
     return { at: statements.push(rewritten === undefined ? one : { ...one, sql: rewritten.sql }) - 1, rewritten }
   })
   function restore({ results, failure }: Outcome): Outcome {
-    const own = places.filter(({ at }) => at < results.length).map(({ at, rewritten }) => named(results[at] as StatementResult, rewritten))
+    const own = places
+      .filter(({ at }) => at < results.length)
+      .map(({ at, rewritten }) => asWritten(results[at] as StatementResult, rewritten))
     if (failure === undefined) return { results: own }
     const failed = failure.statement
     return { results: own, failure: { ...failure, statement: failed === null ? null : places.findIndex(({ at }) => at >= failed) } }
@@ -47,6 +50,9 @@ export function translate(calls: SqlCalls, given: readonly Statement[], route: R
 
 const readsKeys = (one: Statement): boolean => isRead(one) && keyNeedOf(one.sql, /^PRAGMA/i.test(one.sql) ? 'pragma' : 'read') === 'shown'
 
-function named(result: StatementResult, rewritten: RewrittenRead | undefined): StatementResult {
-  return rewritten === undefined ? result : { ...result, columns: result.columns.map(rewritten.givenName) }
+/** Gives a read of the catalog the names of the given statement, and the clauses that the program wrote. */
+function asWritten(result: StatementResult, rewritten: RewrittenRead | undefined): StatementResult {
+  if (rewritten === undefined) return result
+  const rows = result.rows.map((row) => row.map((value) => (typeof value === 'string' ? withRollbacks(value) : value)))
+  return { ...result, columns: result.columns.map(rewritten.givenName), rows }
 }

@@ -1,0 +1,131 @@
+/**
+ * Turns a checkpoint into a backup, as a stream. A backup has no deleted data, has the schema that the program wrote, and ends with a
+ * checksum. See docs/protocol/backup.md.
+ */
+import { closeSync, openSync } from 'node:fs'
+import { crc32 } from 'node:zlib'
+import { blankedNote } from '@mosaik/raft/internal'
+import { FIRST_TRUNK_AT, FREE_COUNT_AT, SCHEMA_ROOT } from '../logic/b-trees.ts'
+import { FILE_HEADER_BYTES, type Image, PAGE_COUNT_AT, PageReader } from '../logic/page-reader.ts'
+import { withRollbacks } from '../logic/rollback-clauses.ts'
+import { RowEdits, type StoredRow, storedRows } from '../logic/stored-rows.ts'
+import { UnusedBytes } from '../logic/unused-bytes.ts'
+import { CHECKSUM_BYTES, markAsBackup } from './backup-checksum.ts'
+import { imageOfFile } from './files.ts'
+
+/** Size of a piece. It is a multiple of every page size. */
+const PIECE_BYTES = 2 ** 18
+/** Least number of pages that a survey reads between two pieces. */
+const SURVEY_PAGES = 256
+/** The columns of `sqlite_schema`. */
+const SCHEMA = { name: 1, rootpage: 3, sql: 4 } as const
+const ENCODING_AT = 56
+const ENCODING = { utf16le: 2, utf16be: 3 } as const
+
+/** Yields the backup of a database that no program has open, and that has no `-wal` file. Throws a `RangeError` for some malformed pages. */
+export function* backupOfFile(path: string): Generator<Uint8Array> {
+  using resources = new DisposableStack()
+  yield* backupOfImage(imageOfFile(resources.adopt(openSync(path, 'r'), closeSync)))
+}
+
+/** Like `backupOfFile`. The backup is only as sound as the image, which the caller must check. */
+export function* backupOfImage(image: Image): Generator<Uint8Array> {
+  const reader = new PageReader(image)
+  const schema = storedRows(reader, SCHEMA_ROOT)
+  const pages = new BackupPages(reader, schema)
+  let sum = 0
+  let sent = 0
+  if (!reader.hasPointerMap) {
+    // The survey reads the whole file. Single bytes of the header let the caller serve others meanwhile, and show its reader the progress.
+    const header = pages.header()
+    const step = Math.max(SURVEY_PAGES, Math.ceil(image.pages / header.length))
+    let surveyed = 0
+    for (const _ of pages.unused.survey([SCHEMA_ROOT, ...schema.map(rootOf).filter((root) => root > 0)]))
+      if (++surveyed % step === 0 && sent < header.length) yield header.subarray(sent, ++sent)
+  }
+  const perPiece = PIECE_BYTES / image.pageSize
+  for (let first = 1; first <= pages.count; first += perPiece) {
+    const piece = pages.read(first, Math.min(perPiece, pages.count - first + 1))
+    const isLast = first + perPiece > pages.count
+    sum = crc32(isLast ? piece.subarray(0, -CHECKSUM_BYTES) : piece, sum)
+    if (isLast) piece.writeUInt32BE(sum, piece.length - CHECKSUM_BYTES)
+    yield first === 1 ? piece.subarray(sent) : piece
+  }
+}
+
+/** The pages of a backup. The last one is new: it is the first trunk of the freelist, and has the space for the checksum. */
+class BackupPages {
+  readonly count: number
+  readonly unused: UnusedBytes
+  readonly #reader: PageReader
+  readonly #edits: RowEdits
+
+  constructor(reader: PageReader, schema: readonly StoredRow[]) {
+    this.#reader = reader
+    this.count = reader.nextUsablePage()
+    this.unused = new UnusedBytes(reader)
+    this.#edits = new RowEdits(reader)
+    const encoding = reader.load(1).readUInt32BE(ENCODING_AT)
+    for (const row of schema) {
+      this.#restoreRollbacks(row, encoding)
+      if (textOf(row, SCHEMA.name, encoding) === '_mosaik') this.#blankNote(rootOf(row))
+    }
+  }
+
+  header(): Buffer {
+    const header = Buffer.copyBytesFrom(this.#reader.load(1), 0, FILE_HEADER_BYTES)
+    markAsBackup(header)
+    header.writeUInt32BE(this.count, PAGE_COUNT_AT)
+    header.writeUInt32BE(this.count, FIRST_TRUNK_AT)
+    header.writeUInt32BE(header.readUInt32BE(FREE_COUNT_AT) + 1, FREE_COUNT_AT)
+    return header
+  }
+
+  read(first: number, count: number): Buffer {
+    const reader = this.#reader
+    const { pageSize, pages } = reader.image
+    const piece = Buffer.alloc(count * pageSize)
+    if (first <= pages) reader.image.read(first, piece.subarray(0, (pages - first + 1) * pageSize))
+    for (let page = first; page < first + count; page++) {
+      const bytes = piece.subarray((page - first) * pageSize, (page - first + 1) * pageSize)
+      this.#edits.pages.get(page)?.copy(bytes)
+      if (page <= pages) this.unused.clear(page, bytes)
+      if (page === 1) this.header().copy(bytes)
+      if (reader.hasPointerMap && page === reader.mapOf(this.count)) reader.markAsFree(this.count, bytes)
+      if (page === this.count) bytes.writeUInt32BE(reader.load(1).readUInt32BE(FIRST_TRUNK_AT))
+    }
+    return piece
+  }
+
+  #restoreRollbacks(row: StoredRow, encoding: number): void {
+    const stored = textOf(row, SCHEMA.sql, encoding)
+    const written = withRollbacks(stored)
+    if (written !== stored) this.#edits.replace(row, SCHEMA.sql, bytesOf(written, encoding))
+  }
+
+  /** The note has the replies to the latest commands, which may have returned rows that have been deleted since. */
+  #blankNote(root: number): void {
+    for (const row of root > 0 ? storedRows(this.#reader, root) : []) {
+      const blanked = row.values[0] && blankedNote(row.values[0].bytes)
+      if (blanked !== undefined) this.#edits.replace(row, 0, blanked)
+    }
+  }
+}
+
+/** Returns 0 for a view, a trigger or a virtual table. */
+function rootOf({ values }: StoredRow): number {
+  const bytes = values[SCHEMA.rootpage]?.bytes
+  return bytes?.length ? bytes.readUIntBE(0, bytes.length) : 0
+}
+
+/** Reads UTF-8 as Latin-1, so that even an invalid text keeps its bytes. Only keywords and Mosaik's own names matter here. */
+function textOf({ values }: StoredRow, column: number, encoding: number): string {
+  const bytes = Buffer.from(values[column]?.bytes ?? [])
+  if (encoding === ENCODING.utf16be) bytes.swap16()
+  return bytes.toString(encoding < ENCODING.utf16le ? 'latin1' : 'utf16le')
+}
+
+function bytesOf(text: string, encoding: number): Buffer {
+  const bytes = Buffer.from(text, encoding < ENCODING.utf16le ? 'latin1' : 'utf16le')
+  return encoding === ENCODING.utf16be ? bytes.swap16() : bytes
+}
