@@ -4,7 +4,7 @@ import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { streamBytes } from '@mosaik/cli/files'
 import { type GroupId, shortId } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
-import { loadRestoring, SQL_MACHINE_NAME } from '@mosaik/sqlite/internal'
+import { backupOfFile, hasChecksum, loadRestoring, SQL_MACHINE_NAME } from '@mosaik/sqlite/internal'
 import { connectToNetwork } from '../connect.ts'
 import { type Backup, encodeBackup, hasNoMachine, isSqlite, type PlainDatabase, readBackup } from '../data/backup/file.ts'
 import type { SavedCollection, SavedFile, SavedGroup } from '../data/backup/file.ts'
@@ -57,6 +57,8 @@ interface Selected {
 const SQLITE_HEADER_BYTES = 16
 /** The default name of a group of `openSql`. A plain file has no name, and `--exclude` knows it by this one. */
 const PLAIN_NAME = 'sql'
+const UNVERIFIED =
+  'the file is a SQLite database that can be restored, but it cannot be checked for damage: it has no checksum, because another program or a version before 0.15 has written or edited it'
 
 export const restore: ProgramCommand<RestoreFlags> = {
   name: 'restore',
@@ -155,14 +157,16 @@ async function check(run: Run<RestoreFlags>, selected: Selected, scratch: Scratc
     progress.note(`${describeSaved(each)}, group id ${shortId(each.group)}`)
     output.value(factsOf(each))
   }
-  if (selected.createdAt === undefined)
-    for (const { bytes } of await prepare(run, selected, scratch)) output.value({ kind: 'group', entries: 1, bytes })
+  const plain = selected.createdAt === undefined ? await prepare(run, selected, scratch) : []
+  for (const { bytes, isVerified } of plain) output.value({ kind: 'group', entries: 1, bytes, isVerified })
   if (selected.missing.length > 0)
     throw new MosaikError(
       'ERR_INCOMPLETE',
       `the backup was saved as incomplete. It has ${summaryOf(selected)}, and lacks ${selected.missing.map(({ title }) => sanitize(title)).join(', ')}. What it has can be restored`,
     )
-  createScreen(output, options).line(`the file is intact: ${summaryOf(selected)}`)
+  createScreen(output, options).line(
+    plain.every(({ isVerified }) => isVerified) ? `the file is intact: ${summaryOf(selected)}` : UNVERIFIED,
+  )
 }
 
 /** Writes a state on disk as the file that it is, and anything else as a backup of an earlier format. */
@@ -188,12 +192,25 @@ async function extract({ options, output, signal }: Run<RestoreFlags>, selected:
   const bytes =
     file === undefined
       ? encodeBackup({ createdAt: createdAt as string, collections, groups, missing })
-      : createReadStream(file.path as string)
+      : await extractedBytes(file.path as string, file.saved !== undefined, signal)
   await writeFile(bytes, to, { signal })
   const written = file?.saved === undefined ? [...collections, ...groups] : [file.saved]
   for (const each of written) output.value(factsOf(each))
   const what = createdAt === undefined ? summaryOf(selected) : `${countOf(written)} of ${sanitize(createdAt)}`
   createScreen(output, options).note(`${what} extracted to ${outputName(to)}`)
+}
+
+/** A SQLite file that `isUnpacked` from a backup of an earlier version gets the form that a backup has now, with a checksum of its own. */
+async function extractedBytes(
+  path: string,
+  isUnpacked: boolean,
+  signal: AbortSignal,
+): Promise<Iterable<Uint8Array> | AsyncIterable<Uint8Array>> {
+  if (!(await isDatabaseFile(path))) return createReadStream(path)
+  if (isUnpacked && !hasChecksum(path)) return backupOfFile(path)
+  const { verifyBackup } = await loadRestoring()
+  await verifyBackup(path, signal)
+  return createReadStream(path)
 }
 
 function hasWriteAheadLog(database: string): boolean {

@@ -364,3 +364,36 @@ it('writes the documented format, extracts SQLite from it, and refuses a damaged
   expect([ordersIn(path('shop.db')), readdirSync(scratch)]).toEqual([['hat'], []])
   await expect(mosaik(['restore', path('copy'), '--extract', path('copy')])).rejects.toThrow('would replace the backup')
 })
+
+it('verifies a plain SQLite backup, and says when it cannot', async () => {
+  const { orders, damage, mosaik, path } = await startShop()
+  const file = path('shop.db')
+  await mosaik(['backup', file, '--only', 'sql', ...KEY])
+  expect(await mosaik(['restore', file, '--check'])).toMatchObject([{ isVerified: true }])
+  const damaged = readFileSync(file)
+  damaged.write('c', damaged.indexOf('hat'))
+  writeFileSync(path('damaged.db'), damaged)
+  for (const flags of [['--check'], ['--replace', ...KEY], ['--extract', path('copy.db')]])
+    await expect(mosaik(['restore', path('damaged.db'), ...flags])).rejects.toThrow('has been damaged since the backup wrote it')
+  {
+    using db = new DatabaseSync(file)
+    db.exec("UPDATE orders SET item = 'cap'")
+  }
+  expect(await mosaik(['restore', file, '--check'])).toMatchObject([{ isVerified: false }])
+  await damage()
+  await mosaik(['restore', file, '--replace', ...KEY])
+  expect(await orders()).toEqual(['cap'])
+})
+
+it("writes no backup and extracts no file beside another database's journal", async () => {
+  const { mosaik, path } = await startShop()
+  await mosaik(['backup', path('shop.gz'), ...KEY])
+  writeFileSync(path('shop.db-wal'), '')
+  for (const command of [
+    ['backup', path('shop.db'), '--only', 'sql', ...KEY],
+    ['backup', path('shop.db'), ...KEY],
+    ['restore', path('shop.gz'), '--extract', path('shop.db')],
+  ])
+    await expect(mosaik(command)).rejects.toThrow('shop.db-wal is the journal of another database')
+  expect(readdirSync(path('')).filter((name) => name.startsWith('shop.db'))).toEqual(['shop.db-wal'])
+})

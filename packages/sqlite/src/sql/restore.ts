@@ -23,6 +23,8 @@ import type { SqlClient } from './types.ts'
 import { POLL_MS, type RestoreCommand, type SqlReply, type Writer } from './wire/messages.ts'
 import { typeOfTuple } from './wire/tuples.ts'
 
+export { verifyBackup } from '../driver/restore.ts'
+
 const PART_BYTES = 2 ** 20
 const PARTS_IN_FLIGHT = 4
 /** Timeout of a part, ms. It outlasts the restart of a replica. */

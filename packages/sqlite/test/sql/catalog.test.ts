@@ -100,3 +100,15 @@ it('leaves writes, migrations and views the whole catalog', async () => {
   expect(await column(sql, 'SELECT * FROM own')).toEqual(['_mosaik'])
   expect((await sql.migrate([own]))[0].rows).toEqual([{ name: '_mosaik' }])
 })
+
+it('the catalog has the ROLLBACK clauses that the program wrote', async () => {
+  const written = [
+    "CREATE TABLE t (v UNIQUE ON CONFLICT ROLLBACK DEFAULT '/*ROLLBACK as*/ABORT')",
+    "CREATE TRIGGER cap AFTER INSERT ON t BEGIN UPDATE OR ROLLBACK t SET v = 1; SELECT RAISE(ROLLBACK, 'no'); END",
+  ]
+  await using sql = await openTestSql()
+  await sql.batch(written)
+  const read = 'SELECT sql FROM sqlite_master WHERE sql NOT NULL ORDER BY rowid'
+  await using transaction = await sql.transaction()
+  for (const each of [sql, transaction]) expect((await each.execute(read)).rows.map((row) => row.sql)).toEqual(written)
+})

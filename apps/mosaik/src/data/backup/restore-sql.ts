@@ -27,6 +27,8 @@ export interface PreparedDatabase {
   readonly saved: SavedFile | undefined
   /** Whether the file is recognizably the state of a `sqliteMachine`. */
   readonly hasOwnMachine: boolean
+  /** Whether the SQLite file has a checksum of its own, which has matched. */
+  readonly isVerified: boolean
   /** The lineage of the group that has written the file. Undefined for the file of another program. */
   readonly lineage: string | undefined
 }

@@ -2,6 +2,8 @@
 import { stat } from 'node:fs/promises'
 import { pipeline, Readable } from 'node:stream'
 import { constants, createGzip } from 'node:zlib'
+import { assertNoJournal } from '@mosaik/core/internal'
+import { systemDisk } from '@mosaik/core/system'
 import { MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import { sanitize } from '../../terminal/text.ts'
@@ -152,12 +154,16 @@ export function outputName(file: string): string {
 
 /** Writes a private file, or the standard output for `-`. */
 export async function writeFile(
-  bytes: AsyncIterable<Uint8Array>,
+  bytes: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   file: string,
   options: { readonly signal: AbortSignal; readonly suffix?: () => string },
 ): Promise<void> {
   try {
-    await writeOutput(bytes, file === '-' ? undefined : file, { ...options, mode: 0o600 })
+    await writeOutput(bytes, file === '-' ? undefined : file, {
+      ...options,
+      mode: 0o600,
+      checkTarget: (path) => assertNoJournal(systemDisk, path),
+    })
   } catch (cause) {
     if (MosaikError.is(cause)) throw cause
     throw new MosaikError('ERR_STORAGE', `${outputName(file)} cannot be written: ${(cause as Error).message}`, { cause })
