@@ -106,9 +106,9 @@ it('the catalog has the ROLLBACK clauses that the program wrote', async () => {
     "CREATE TABLE t (v UNIQUE ON CONFLICT ROLLBACK DEFAULT '/*ROLLBACK as*/ABORT')",
     "CREATE TRIGGER cap AFTER INSERT ON t BEGIN UPDATE OR ROLLBACK t SET v = 1; SELECT RAISE(ROLLBACK, 'no'); END",
   ]
-  await using sql = await openTestSql()
+  await using sql = openTestSql()
   await sql.batch(written)
   const read = 'SELECT sql FROM sqlite_master WHERE sql NOT NULL ORDER BY rowid'
-  await using transaction = await sql.transaction()
+  using transaction = await sql.transaction()
   for (const each of [sql, transaction]) expect((await each.execute(read)).rows.map((row) => row.sql)).toEqual(written)
 })

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import * as node from '@mosaik/node'
 import * as sqlite from '@mosaik/sqlite'
 import { expect, it } from 'vitest'
-import { temporary } from '../../../../../packages/sqlite/test/support.ts'
+import { contents, temporary } from '../../../../../packages/sqlite/test/support.ts'
 import { typed } from '../../typed.ts'
 import { KEY, startShop } from './shop.ts'
 
@@ -24,4 +24,11 @@ it.each([
     { data: 'later', state: 'delayed' },
   ])
   expect((await sql.execute('SELECT item FROM orders')).rows.map(({ item }) => item)).toEqual(['hat'])
+})
+
+it('extracts the SQLite database of release 0.14.0 with a checksum', async () => {
+  const to = join(temporary(), 'shop.db')
+  await typed(['restore', join(import.meta.dirname, '0.14.0.backup'), '--extract', to], { network: 'shop' })
+  expect(await typed(['restore', to, '--check'], { network: 'shop' })).toMatchObject([{ isVerified: true }])
+  expect(contents(to).orders).toMatchObject([{ item: 'hat' }])
 })
