@@ -130,6 +130,7 @@ const ACTIONS: Readonly<Record<RowChange['to'], string>> = {
   done: `UPDATE mosaik_jobs SET state = 'done', since = ${NOW}, error = NULL, adopted = NULL`,
   deleted: 'DELETE FROM mosaik_jobs',
 }
+const MARK_RESTORED = "UPDATE mosaik_jobs SET state = 'restored'"
 const REMEMBER = `INSERT OR REPLACE INTO ${FINISHED} (queue, adopted) SELECT queue, adopted FROM mosaik_jobs WHERE adopted IS NOT NULL`
 const EXPIRED = `SELECT adopted FROM ${FINISHED} WHERE queue = ?1 AND since < ${NOW} - ${KEEP_FINISHED_MS} AND ${HAS_CURSOR}
   ORDER BY since LIMIT ${PAGE_ROWS}`
@@ -263,23 +264,24 @@ export class JobTable {
   /** Marks the rows whose jobs a restore may have lost, or may show as completed. Only a restore of the queue drops rows wrongly. */
   async markRestored(isQueueRestored: boolean): Promise<void> {
     const isDue = isQueueRestored ? `state = 'open' OR state = 'dropped' AND since > ${NOW} - ${RESTORE_MS}` : "state = 'open'"
-    await this.#setStates('restored', isDue)
+    await this.#changeAll(MARK_RESTORED, isDue)
   }
 
-  /** Marks the rows that a restored queue has not been given, and returns the last row that it has been given, if that still exists. */
+  /** Prepares the rows for a restored queue. Returns the last row that this queue has been given, if one still exists. */
   async rewind({ seq, since, withSql }: SavedRows): Promise<Row | undefined> {
-    const isGiven = 'seq <= ?3 AND since <= ?4 AND error IS NULL'
-    const last = `SELECT ${ROW} FROM mosaik_jobs WHERE queue = ?1 AND seq > ?2 AND ${isGiven} ORDER BY seq DESC LIMIT 1`
-    const [row] = await this.#rows([last, [this.#queue, 0, seq, since]])
-    await this.#setStates('restored', `state = 'open' AND NOT (${isGiven})`, [seq, since])
-    // A backup copies the queue before SQL, so none of these jobs can have completed in the saved queue alone.
-    if (withSql) await this.#setStates('open', `state = 'restored' AND ${isGiven}`, [seq, since])
+    // A backup copies the queue before SQL, so its own rows need no check of their time.
+    const args = [seq, withSql ? Number.MAX_SAFE_INTEGER : since]
+    const last = `SELECT ${ROW} FROM mosaik_jobs WHERE queue = ? AND seq <= ? AND since <= ? AND state != 'rejected' ORDER BY seq DESC LIMIT 1`
+    const [row] = await this.#rows([last, [this.#queue, ...args]])
+    await this.#changeAll(MARK_RESTORED, "state = 'open' AND seq <= ?3 AND since > ?4", args)
+    const isCertain = withSql ? 'seq > ?3 OR error IS NULL' : 'seq > ?3'
+    await this.#changeAll(ACTIONS.open, `state = 'restored' AND (${isCertain})`, [seq])
     return row
   }
 
-  /** Changes all rows that meet `condition`, a page at a time. The numbers of `args` begin with 3. */
-  async #setStates(state: RowState, condition: string, args: readonly number[] = []): Promise<void> {
-    const sql = `UPDATE mosaik_jobs SET state = '${state}' WHERE seq IN (
+  /** Updates all rows that meet `condition`, a page at a time. The numbers of `args` begin with 3. */
+  async #changeAll(update: string, condition: string, args: readonly number[] = []): Promise<void> {
+    const sql = `${update} WHERE seq IN (
       SELECT seq FROM mosaik_jobs WHERE queue = ?1 AND seq > ?2 AND (${condition})
       ORDER BY seq LIMIT ${PAGE_ROWS}) RETURNING ${ROW}`
     let rows: readonly Row[] = []

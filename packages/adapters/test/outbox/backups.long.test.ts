@@ -35,6 +35,20 @@ describe.each([
     }),
   )
 
+  it('leaves a job removed that is added and removed right after it', () =>
+    inShop(async (shop) => {
+      const { pod, sql, wait } = shop
+      const mails = await outboxOf(pod)
+      await sql.execute(mails.toAdd({ n: 1 }))
+      await wait(100)
+      await restore(shop, await backUp(shop), { only })
+      await sql.execute(mails.toAdd({ n: 2 }))
+      await remove(shop, 2)
+      record(sql, mails)
+      await wait(20_000)
+      expect(await effectsIn(sql)).toEqual([1])
+    }))
+
   it('keeps the order of a key, also for the jobs that the saved queue lacks', () =>
     inShop(async (shop) => {
       const { pod, sql, wait } = shop
@@ -110,7 +124,7 @@ it('remembers the finished jobs of an old file until its queue follows', () =>
     expect(await effectsIn(sql)).toEqual([1, 2, 3])
   }))
 
-it('loses no job if SQL and then the queue are restored from backups of different times', () =>
+it.each(['sql', undefined])('loses no job if the queue is restored from a later backup than SQL was (only: %s)', (only) =>
   inShop(async (shop) => {
     const { pod, sql, wait } = shop
     const mails = await outboxOf(pod, Forgetful)
@@ -122,14 +136,15 @@ it('loses no job if SQL and then the queue are restored from backups of differen
     await wait(1_000)
     await worker.close()
     const newer = await backUp(shop)
-    await restore(shop, older, { only: 'sql' })
+    await restore(shop, older, { only })
     await wait(20_000)
     await sql.execute(mails.toAdd({ n: 3 }))
     await restore(shop, newer, { only: 'queue' })
     record(sql, mails)
     await wait(20_000)
     expect(await effectsIn(sql)).toEqual([1, 2, 3])
-  }))
+  }),
+)
 
 it('loses no job of a backup that was taken before the outbox had followed a restore of SQL', () =>
   inShop(async (shop) => {

@@ -7,7 +7,6 @@ import {
   outboxKeyOf,
   pauseOutbox,
   prepareOutboxRewind,
-  type SavedRows,
   unpackItems,
 } from '@mosaik/collections/internal'
 import { type Database, MosaikError } from '@mosaik/node'
@@ -45,7 +44,7 @@ export class OutboxRestores implements AsyncDisposable {
     const saved = this.#savedCursor(queue, key)
     const rewind = await prepareOutboxRewind(database, name, version)
     if (saved !== undefined || (await fetchOutboxCursor(database, key)) !== undefined) this.#pauses.use(await pauseOutbox(database, key))
-    this.#rewinds.push(() => rewind(this.#rowsUpTo(saved)))
+    this.#rewinds.push(() => rewind({ seq: saved?.seq ?? 0, since: saved?.since ?? 0, withSql: this.#withSql }))
   }
 
   async rewind(): Promise<void> {
@@ -65,12 +64,5 @@ export class OutboxRestores implements AsyncDisposable {
     if (cursors === undefined) return undefined
     const entries = unpackItems(cursors.items).map(formatOf('map').entryOf)
     return entries.find((entry) => entry['key'] === key)?.['value'] as OutboxCursor | undefined
-  }
-
-  #rowsUpTo(cursor: OutboxCursor | undefined): SavedRows {
-    const withSql = this.#withSql
-    // A cursor of 0.14 has no time. Only the SQL of the same backup is then known to have the rows that the queue was given.
-    const since = cursor?.since ?? (withSql ? Number.MAX_SAFE_INTEGER : 0)
-    return { seq: cursor?.seq ?? 0, since, withSql }
   }
 }
