@@ -1,6 +1,7 @@
 import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
+import { readEarlier } from '../data/backup/absent.ts'
 import { saveCollections, type SaveOptions } from '../data/backup/save.ts'
 import { collectionTitle } from '../data/backup/selection.ts'
 import { listed, writeBackup } from '../data/backup/write.ts'
@@ -30,6 +31,7 @@ async function save(run: Run<BackupFlags>): Promise<void> {
     throw invalidOption(
       'the file name "-" writes binary data to the standard output; redirect the output to a file or pipe, and leave out --json',
     )
+  const earlier = await readEarlier(options.file, run)
   using client = await connectToNetwork(run, 'acting')
   using progress = createProgress(run)
   const conflicts: string[] = []
@@ -39,6 +41,7 @@ async function save(run: Run<BackupFlags>): Promise<void> {
   }
   const saving: SaveOptions = {
     ...options,
+    earlier,
     secrets: options.collectionSecret,
     groupSecrets: options.groupSecret,
     stale: options.stale === true,
@@ -59,6 +62,6 @@ async function save(run: Run<BackupFlags>): Promise<void> {
   if (missing.length === 0) throw new MosaikError('ERR_UNHEALTHY', `${summary}, but ${doubt}`)
   throw new MosaikError(
     'ERR_INCOMPLETE',
-    `the backup is incomplete: ${summary}, ${formatCount(missing.length)} could not be saved (--exclude NAME skips one):${listed(missing)}${conflicts.length > 0 ? `\nAlso, ${doubt}` : ''}`,
+    `the backup is incomplete: ${summary}, ${formatCount(missing.length)} could not be saved:${listed(missing)}${conflicts.length > 0 ? `\nAlso, ${doubt}` : ''}`,
   )
 }

@@ -1,12 +1,11 @@
 import { createReadStream, realpathSync, statSync } from 'node:fs'
-import { open } from 'node:fs/promises'
 import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { streamBytes } from '@mosaik/cli/files'
 import { type GroupId, shortId } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import { backupOfFile, hasChecksum, loadRestoring, SQL_MACHINE_NAME } from '@mosaik/sqlite/internal'
 import { connectToNetwork } from '../connect.ts'
-import { type Backup, encodeBackup, hasNoMachine, isSqlite, type PlainDatabase, readBackup } from '../data/backup/file.ts'
+import { type Backup, encodeBackup, hasNoMachine, isDatabaseFile, PLAIN_NAME, type PlainDatabase, readBackup } from '../data/backup/file.ts'
 import type { SavedCollection, SavedFile, SavedGroup } from '../data/backup/file.ts'
 import { assertHasKey, OWN_MACHINE_STEPS, type PreparedDatabase, SqlRestores, sqlTitle } from '../data/backup/restore-sql.ts'
 import { restoreCollections, type RestoreOptions } from '../data/backup/restore.ts'
@@ -54,9 +53,6 @@ interface Selected {
   readonly files: readonly { readonly path: string | undefined; readonly saved: SavedFile | undefined }[]
 }
 
-const SQLITE_HEADER_BYTES = 16
-/** The default name of a group of `openSql`. A plain file has no name, and `--exclude` knows it by this one. */
-const PLAIN_NAME = 'sql'
 const UNVERIFIED =
   'the file is a SQLite database that can be restored, but it cannot be checked for damage: it has no checksum, because another program or a version before 0.15 has written or edited it'
 
@@ -111,12 +107,6 @@ async function read({ options, signal }: Run<RestoreFlags>, scratch: Scratch): P
   } catch (cause) {
     throw readFailure(file, cause, signal)
   }
-}
-
-async function isDatabaseFile(file: string): Promise<boolean> {
-  if (file === '-' || statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return false
-  await using handle = await open(file)
-  return isSqlite((await handle.read(Buffer.alloc(SQLITE_HEADER_BYTES), { position: 0 })).buffer)
 }
 
 function selectIn(file: Backup | PlainDatabase, { options, logger }: Run<RestoreFlags>): Selected {

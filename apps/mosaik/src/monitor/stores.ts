@@ -31,7 +31,7 @@ export function storeStates(observed: readonly ObservedNode[], nameOf: NameOf): 
   return observed.flatMap(({ peerId, report }) =>
     (report?.groupList ?? [])
       .filter(({ role }) => role === 'stored')
-      .map(({ id, name, kind, directory }) => ({ peerId, node: nameOf(peerId), id, name, kind, directory })),
+      .map(({ id, name, kind, machine, directory }) => ({ peerId, node: nameOf(peerId), id, name, kind, machine, directory })),
   )
 }
 

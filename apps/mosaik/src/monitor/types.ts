@@ -211,7 +211,7 @@ export interface HolderState {
 }
 
 /** A store that its node has not opened. */
-export interface StoreState extends Pick<ListedGroupReport, 'id' | 'name' | 'kind' | 'directory'> {
+export interface StoreState extends Pick<ListedGroupReport, 'id' | 'name' | 'kind' | 'machine' | 'directory'> {
   readonly peerId: PeerId
   /** The node's display name. */
   readonly node: string

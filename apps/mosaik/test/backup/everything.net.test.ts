@@ -143,29 +143,92 @@ it('keeps the good file without the key, with a wrong one, and once a group has 
   expect(await mosaik(['backup', file, '--exclude', 'ledger', '--exclude', 'sql'])).toMatchObject([{ name: 'prices' }])
 })
 
-it('lets the key select among groups of one name', async () => {
-  const { node, mosaik, warnings, path } = await startShop()
-  const second = await node('second', { existing: true })
-  openSql(second, { key: groupKey('mistyped') })
-  await openSql(await node('third'), { key: groupKey('tenant') }).execute('CREATE TABLE orders (item)')
-  await mosaik(['backup', path('shop.db'), '--only', 'sql', ...KEY])
+/** Returns the flags that the error of an incomplete backup advises. */
+async function advisedBy(backup) {
+  const { code, message } = await backup.then(
+    () => ({ code: 'none' }),
+    (error) => error,
+  )
+  expect(code).toBe('ERR_INCOMPLETE')
+  return message.match(/--exclude \S+/g).flatMap((flag) => flag.split(' '))
+}
+
+it('needs the key of each group of one name, or its id in --exclude', async () => {
+  const { node, mosaik, path } = await startShop()
+  const tenant = openSql(await node('second'), { key: groupKey('tenant') })
+  await tenant.execute('CREATE TABLE orders (item)')
+  const command = ['backup', path('shop.db'), '--only', 'sql', ...KEY]
+  const flags = await advisedBy(mosaik(command))
+  expect(flags).toEqual(['--exclude', tenant.group.id.slice(0, 10)])
+  await mosaik([...command, ...flags])
   expect(ordersIn(path('shop.db'))).toEqual(['hat'])
-  expect(warnings.filter((text) => text.includes('the key selects another group'))).toHaveLength(2)
   const all = [...KEY, '--group-secret', 'tenant']
   expect(await mosaik(['backup', path('both.gz'), '--only', 'sql', ...all])).toHaveLength(2)
   expect(await mosaik(['restore', path('both.gz'), '--replace', ...all])).toHaveLength(2)
   await expect(mosaik(['restore', path('shop.db'), '--replace', ...all])).rejects.toThrow('the keys fit 2 running databases')
-  await expect(mosaik(['backup', path('shop.db'), '--only', 'sql', ...KEY, '--group-secret', 'mistyped'])).rejects.toThrow('incomplete')
 })
 
-it('leaves out a namesake that only a client has open, unless a key is left that may be its own', async () => {
-  const { network, node, mosaik, path } = await startShop()
+it('lacks a group that only a client has open', async () => {
+  const { node, mosaik, path } = await startShop()
+  const sql = openSql(await node('web', { client: true, dataDir: undefined, replicas: undefined }), { key: groupKey('other') })
+  expect(await advisedBy(mosaik(['backup', path('shop.gz'), ...KEY]))).toEqual(['--exclude', sql.group.id.slice(0, 10)])
+})
+
+it('fails for a key that fits no group, unless it may be that of a group that is left out', async () => {
+  const { network, mosaik, path } = await startShop()
   await network.groups.join({ key: groupKey('ledger key'), machine: ledger() }).execute(1)
-  openSql(await node('web', { client: true, dataDir: undefined, replicas: undefined }), { key: groupKey('mistyped') })
-  const command = ['backup', path('shop.gz'), ...KEY, '--group-secret', 'ledger key']
-  expect(await mosaik(command)).toHaveLength(3)
-  expect(await mosaik([...command, '--only', 'sql'])).toMatchObject([{ name: 'sql' }])
-  await expect(mosaik([...command, '--group-secret', 'mistyped'])).rejects.toMatchObject({ code: 'ERR_INCOMPLETE' })
+  await network.groups.join({ key: groupKey('election key'), name: 'election' }).when.online()
+  const command = ['backup', path('shop.gz'), ...KEY, '--group-secret', 'ledger key', '--group-secret', 'election key']
+  for (const filter of [['--only', 'sql'], ['--exclude', 'ledger'], []]) await mosaik([...command, ...filter])
+  const good = readFileSync(path('shop.gz'))
+  const spare = [...command, '--group-secret', 'hush']
+  for (const filter of [[], ['--exclude', 'ledger'], ['--only', 'ledger']]) {
+    const { message } = await mosaik([...spare, ...filter]).catch((error) => error)
+    expect(message).toContain('key 4 of --group-secret: it fits no running group')
+    expect(message).not.toContain('hush')
+  }
+  expect(readFileSync(path('shop.gz'))).toEqual(good)
+  expect(await mosaik([...spare, '--exclude', 'a group that is down'])).toHaveLength(3)
+  expect(await mosaik([...spare, '--only', 'prices'])).toHaveLength(1)
+})
+
+it.each([
+  ['a store', {}],
+  ['the earlier file', { dataDir: false }],
+])('keeps the good file if it knows a closed group from %s', async (source, options) => {
+  const { node, mosaik, path } = await startShop()
+  const network = await node('second', options)
+  const tenant = network.database('tenant')
+  const own = network.groups.join({ key: groupKey('ledger key'), machine: ledger() })
+  await Promise.all([tenant.writer(defineMap('notes')).set('a', 1), own.execute(1)])
+  const keys = [...KEY, '--group-secret', 'ledger key']
+  const command = ['backup', path('shop.gz'), ...keys]
+  await mosaik(command)
+  if (source === 'a store') writeFileSync(path('shop.gz'), '')
+  const good = readFileSync(path('shop.gz'))
+  const ids = [tenant.group.id, own.id].map((id) => id.slice(0, 10))
+  await Promise.all([tenant.close(), own.close()])
+  const open = async () => (await mosaik(['ls', 'groups'])).filter(({ health }) => health !== 'unopened')
+  await expect.poll(open, { timeout: 20_000 }).toHaveLength(2)
+
+  const flags = await advisedBy(mosaik(command))
+  expect(new Set(flags)).toEqual(new Set(['--exclude', ...ids]))
+  expect(await advisedBy(mosaik([...command, '--only', 'tenant', '--only', 'prices']))).toEqual(['--exclude', ids[0]])
+  expect(readFileSync(path('shop.gz'))).toEqual(good)
+  for (const filter of [flags, ['--exclude', 'tenant', '--exclude', 'ledger'], ['--only', 'shop', '--only', 'sql']]) {
+    writeFileSync(path('shop.gz'), good)
+    expect(await mosaik([...command, ...filter])).toHaveLength(2)
+  }
+})
+
+it('keeps a plain SQLite file if no node has a database', async () => {
+  const { network, node, mosaik, path } = await startShop()
+  await mosaik(['backup', path('shop.db'), '--only', 'sql', ...KEY])
+  await (await node('second')).database('other').writer(Prices).set('cap', 1)
+  await network.close()
+  await expect.poll(() => mosaik(['ls', 'groups']), { timeout: 20_000 }).toHaveLength(1)
+  expect(await advisedBy(mosaik(['backup', path('shop.db')]))).toEqual(['--exclude', 'sql'])
+  expect(ordersIn(path('shop.db'))).toEqual(['hat'])
 })
 
 it('keeps the good file if a namesake with the same key has failed', async () => {

@@ -13,8 +13,7 @@ const GUESS = /firewall|expired ticket|Start r\d again|remove a store/
  * What each signal says of a group in each state:
  * - `unready`, `dead`: the nodes on which `/readyz` and `/healthz` fail.
  * - `doctor`: its exit code. `says` is a part of its advice. Unless the row `guesses`, that advice has no guess at the cause.
- * - `backup`: its exit code, given the right keys. With 1, it must keep the earlier file. The key selects among groups of one name,
- *   but a database with a secret has no name.
+ * - `backup`: its exit code, given the right keys. With 1, it must keep the earlier file.
  * - `ls`: the group's health. `page`: the severity of the first notice.
  *
  * `only` limits a row to some groups.
@@ -31,14 +30,11 @@ const TABLE = [
   ['r2 and r3 return without its store', { unready: ALL,         doctor: 1, backup: 1, ls: 'stopped',  page: 'critical', says: 'returned without their data' }],
   ['dropped by the replicas',            { unready: 'web',       doctor: 1, backup: 1, ls: 'stopped',  page: 'critical', says: 'No running node is a member of it. On web: no replica is known' }],
   ['dropped by r3',                      { unready: '',          doctor: 0, backup: 0, ls: 'at-risk',  page: 'warning',  says: 'r3 runs, but not this group' }],
-  ['dropped by all nodes',               { unready: '',          doctor: 0, backup: 0, ls: 'unopened', page: 'warning',  says: 'remove a store that no program needs', guesses: true }],
-  ['wrong key on r3',                    { unready: 'r3',        doctor: 1, backup: 0, ls: 'at-risk',  page: 'critical', says: 'the same name, but another key or secret', only: ['sql', 'auction'] }],
-  ['wrong key on r3',                    { unready: 'r3',        doctor: 1, backup: 1, ls: 'at-risk',  page: 'critical', says: 'the same name, but another key or secret', only: ['shop'] }],
-  ['wrong key on r3, with existing',     { unready: 'r3',        doctor: 1, backup: 0, ls: 'at-risk',  page: 'critical', says: 'the option existing forbids starting one', only: ['sql', 'auction'] }],
-  ['wrong key on r3, with existing',     { unready: 'r3',        doctor: 1, backup: 1, ls: 'at-risk',  page: 'critical', says: 'the option existing forbids starting one', only: ['shop'] }],
+  ['dropped by all nodes',               { unready: '',          doctor: 0, backup: 1, ls: 'unopened', page: 'warning',  says: 'remove a store that no program needs', guesses: true }],
+  ['wrong key on r3',                    { unready: 'r3',        doctor: 1, backup: 1, ls: 'at-risk',  page: 'critical', says: 'the same name, but another key or secret' }],
+  ['wrong key on r3, with existing',     { unready: 'r3',        doctor: 1, backup: 1, ls: 'at-risk',  page: 'critical', says: 'the option existing forbids starting one' }],
   ['wrong key on all replicas',          { unready: ALL,         doctor: 1, backup: 1, ls: 'stopped',  page: 'critical', says: 'the same name, but another key or secret' }],
-  ['wrong key on web',                   { unready: 'web',       doctor: 1, backup: 0, ls: 'ok',       page: 'critical', says: 'On web: no replica is known', only: ['sql', 'auction'] }],
-  ['wrong key on web',                   { unready: 'web',       doctor: 1, backup: 1, ls: 'ok',       page: 'critical', says: 'On web: no replica is known', only: ['shop'] }],
+  ['wrong key on web',                   { unready: 'web',       doctor: 1, backup: 1, ls: 'ok',       page: 'critical', says: 'On web: no replica is known' }],
   ['loading on all',                     { unready: ALL,         doctor: 1, backup: 1, ls: 'stopped',  page: 'critical', says: 'the group has not started on this node' }],
   ['loading on r3',                      { unready: 'r3',        doctor: 0, backup: 0, ls: 'at-risk',  page: 'warning',  says: 'On r3: the group has not started on this node' }],
   ['r3 has another lineage',             { unready: 'r3',        doctor: 1, backup: 1, ls: 'at-risk',  page: 'critical', says: 'End a conflict', only: ['sql', 'auction'] }],

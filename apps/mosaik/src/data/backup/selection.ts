@@ -6,6 +6,7 @@ import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { suggestNames } from '../../terminal/suggestions.ts'
 import { quoted, sanitize } from '../../terminal/text.ts'
 import { type NetworkClient, refreshMembers } from '../../connect.ts'
+import type { Failure } from './file.ts'
 
 /**
  * Delay before the nodes are polled a second and last time, ms. It gives an election time to finish, and a busy node
@@ -59,6 +60,11 @@ export function collectionTitle({ kind, name, group, definition, database }: Can
   return sanitize(
     `${commandNameOf(kind)} ${name ?? shortId(group)}${version === undefined ? '' : ` (version ${version})`}${database === undefined ? '' : ` of ${database.name ?? shortId(group)}`}`,
   )
+}
+
+/** Returns the entry of a backup's list of what is missing. */
+export function failureOf(candidate: Candidate, reason: string): Failure {
+  return { title: collectionTitle(candidate), reason, exclude: shortId(candidate.group) }
 }
 
 /**

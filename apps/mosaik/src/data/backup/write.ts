@@ -12,7 +12,7 @@ import { encodeBackup, type Failure, framedBackup, type SavedFile } from './file
 import { copyGroup, type FileSink, type GroupOptions, type OwnGroup } from './groups.ts'
 import { RECORD, RecordWriter } from './records.ts'
 import type { CopiedBackup } from './save.ts'
-import { collectionTitle } from './selection.ts'
+import { failureOf } from './selection.ts'
 
 /** A database of gigabytes would take minutes at the default level. */
 const FAST_GZIP = { level: constants.Z_BEST_SPEED, chunkSize: 2 ** 18 }
@@ -80,11 +80,12 @@ class BackupWriter {
   }
 
   async #writePlain(group: OwnGroup): Promise<void> {
+    const isStream = await writesDirectly(this.#options.file)
     let hasBegun = false
     this.#isInConflict = group.state.conflict !== undefined
     await this.#copy(group, (bytes) => {
       // A pipe cannot take back the part that another member has sent.
-      if (hasBegun) throw new MosaikError('ERR_INTERRUPTED', 'the copy has broken off; repeat the backup')
+      if (hasBegun && isStream) throw new MosaikError('ERR_INTERRUPTED', 'the copy has broken off; repeat the backup')
       hasBegun = true
       return this.#output(bytes)
     })
@@ -125,7 +126,7 @@ class BackupWriter {
       return file
     } catch (error) {
       this.#options.signal.throwIfAborted()
-      this.#missing.push({ title: collectionTitle(group), reason: (error as Error).message })
+      this.#missing.push(failureOf(group, (error as Error).message))
       return undefined
     }
   }
@@ -144,8 +145,17 @@ class BackupWriter {
   }
 }
 
+/** Whether the output goes to a pipe, a device or the standard output, instead of a new file. */
+async function writesDirectly(file: string): Promise<boolean> {
+  return file === '-' || file === '/dev/stdout' || (await stat(file).catch(() => undefined))?.isFile() === false
+}
+
 export function listed(failures: readonly Failure[]): string {
-  return failures.map(({ title, reason }) => `\n  ${title}: ${reason}`).join('')
+  const lines = failures.flatMap(({ title, reason, exclude }) => [
+    `\n  ${title}: ${reason}`,
+    ...(exclude === undefined ? [] : [`\n    To leave it out, pass --exclude ${exclude}`]),
+  ])
+  return lines.join('')
 }
 
 export function outputName(file: string): string {

@@ -1,0 +1,68 @@
+/** Finds the keys that fit no group. Such a key may be the only sign of a group whose members are all down. */
+import { groupKey, MosaikError } from '@mosaik/node'
+import { readGroupState } from '@mosaik/raft'
+import type { NetworkClient } from '../../connect.ts'
+import type { NodeState } from '../../monitor/index.ts'
+import { firstOf } from '../collections/copy.ts'
+import { isWrongKey, retryEarlyTicket } from '../collections/tickets.ts'
+import type { Failure } from './file.ts'
+import { type GroupOptions, membersOf, type OwnGroup } from './groups.ts'
+import { type Candidate, matches, passes } from './selection.ts'
+
+export interface KnownGroups {
+  /** The open groups that hold no collection, selected or not. */
+  readonly own: readonly OwnGroup[]
+  /** All other groups and collections of which the backup knows. Those of the kind `group` have no member to ask. */
+  readonly others: readonly Candidate[]
+}
+
+type KeyTrial = { readonly secret: string } | 'refused' | 'unknown'
+
+const NO_GROUP = 'it fits no running group, so the members of its group may all be down; start them, or do not pass that key'
+
+/** Returns a failure for each key that fits no group, unless it may be the key of a group that the filter leaves out. */
+export async function spareKeys(client: NetworkClient, { own, others }: KnownGroups, options: GroupOptions): Promise<Failure[]> {
+  const { groupSecrets = [], only, exclude } = options
+  const spare = new Set(groupSecrets)
+  // Of the words of `only`, just the name of a group can also stand for a group that is down.
+  if (only.length > 0 && !own.some(({ name }) => name !== undefined && only.includes(name))) return []
+  // A single key either fits the selected group, or that group is missing.
+  if (spare.size === 1 && own.some((each) => passes(each, options) && each.state.machine !== 'none')) return []
+  // Each group whose key cannot be tried accounts for one key.
+  const leftOut = new Set(others.filter((each) => each.kind === 'group' && !passes(each, options)).map(({ group }) => group))
+  const unknownWords = exclude.filter((word) => ![...own, ...others].some((each) => matches(each, word)))
+  let untried = leftOut.size + unknownWords.length
+  for (const group of own) {
+    if (spare.size <= untried) break
+    const trial = await tryKeys(client, group, options)
+    if (trial === 'unknown') untried++
+    else if (trial !== 'refused') spare.delete(trial.secret)
+  }
+  if (spare.size <= untried) return []
+  return Array.from(spare, (secret) => ({ title: `key ${groupSecrets.indexOf(secret) + 1} of --group-secret`, reason: NO_GROUP }))
+}
+
+/** Begins a stale copy with each key, which needs no leader, and gives it up at once. */
+async function tryKeys(client: NetworkClient, group: OwnGroup, { groupSecrets = [], signal }: GroupOptions): Promise<KeyTrial> {
+  const members = membersOf(client, group.state)
+  if (members.length === 0) return 'unknown'
+  const admitted = new Error('the member has admitted this key')
+  const ask = (secret: string, { peerId: member }: NodeState): Promise<unknown> => {
+    const asking = { member, group: group.group, key: groupKey(secret), stale: true, signal, save: () => Promise.reject(admitted) }
+    return readGroupState(client.network.discovery.endpoint, asking).catch((error: unknown) => {
+      // Only after it has checked the key does a member say that its machine is not on disk.
+      if (error !== admitted && !MosaikError.is(error, 'ERR_INVALID_OPTION')) throw error
+    })
+  }
+  let trial: KeyTrial = 'refused'
+  for (const secret of groupSecrets) {
+    try {
+      await retryEarlyTicket(client, signal, () => firstOf(members, signal, (member) => ask(secret, member)))
+      return { secret }
+    } catch (error) {
+      signal.throwIfAborted()
+      if (!isWrongKey(error)) trial = 'unknown'
+    }
+  }
+  return trial
+}
