@@ -19,6 +19,7 @@ export function conditionOfMember(member: GroupMember): GroupCondition {
   const reason = member.whyNotServing()
   if (reason === undefined) return conditionOfRoom(member)
   if (outage !== undefined) return { state: 'failed', reason, needsRestart }
+  if (member.snapshots.repairs?.whyDamaged !== undefined) return { state: 'failed', reason }
   const isLoading =
     member.incarnation === undefined || (member.view.leader.value !== undefined && member.incarnation.whyStuck() === undefined)
   return { state: isLoading ? 'loading' : 'waiting', reason, ...member.excuse.describe() }

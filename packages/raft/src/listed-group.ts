@@ -8,7 +8,7 @@ import type { DiskUse } from './logic/disk-use.ts'
  * - `waiting`: it has no leader, or something else keeps it from catching up.
  * - `serving`: it completes calls.
  * - `full`: it serves, but refuses writes that add data.
- * - `failed`: it has stopped after an error, or waits to reopen its store.
+ * - `failed`: it has stopped after an error, waits to reopen its store, or has a damaged state that it has not replaced yet.
  * - `unopened`: its store lies in the data directory, and nothing has opened it.
  */
 export type ListedState = 'loading' | 'waiting' | 'serving' | 'full' | 'failed' | 'unopened'
@@ -27,7 +27,7 @@ export interface GroupCondition {
   readonly error?: Error
   /** Whether the group has failed for good. `reason` is then the message of `error`. */
   readonly hasEnded?: boolean
-  /** Whether it has failed in a way that a new process could overcome. */
+  /** Whether it has failed in a way that a new process could overcome. Unset for a member that only has a damaged state, and keeps running. */
   readonly needsRestart?: boolean
 }
 

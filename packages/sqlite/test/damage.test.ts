@@ -47,7 +47,9 @@ it('a member whose query meets damage is not ready until it has fetched the stat
   const [member] = cluster.members
   await expect(member.group.query(SUM, { consistency: 'weak' })).rejects.toMatchObject({ code: 'ERR_STORAGE' })
   expect(member.groups.unready()[0].reason).toContain('its state is damaged')
+  expect(member.groups.list()).toMatchObject([{ state: 'failed' }])
   await expectRepair(cluster)
+  expect(member.groups.list()).toMatchObject([{ state: 'serving' }])
 })
 
 it.each([1, 2])(

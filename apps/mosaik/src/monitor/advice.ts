@@ -46,7 +46,7 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
   if (gone.length > 0) advice.push(`Start ${namesOf(gone)} again${sinceOf(gone, now)}.`)
   if (cutOff.length > 0)
     advice.push(`Check for a firewall or an expired ticket: the other members cannot reach ${namesOf(cutOff)}, but this node can.`)
-  if (health === 'stopped' && gone.length > 0) {
+  if (health === 'stopped' && group.isStalled !== true && gone.length > 0) {
     const secret = group.kind === 'group' ? ' --group-secret TEXT' : ''
     advice.push(
       `Check that their volumes are mounted. If their disks are lost for good, start replacements with empty data directories, and then run: mosaik group NAME recover${secret}. Writes that only those disks had are then lost. If such a disk turns up later, move its data directory away. docs/lost-disks.md has the steps.`,
@@ -94,7 +94,7 @@ function unknownAdvice({ health, members, isUnchecked }: GroupState): readonly s
 }
 
 /** Quotes the nodes on which the group has failed or is full, the one that knows why it has stopped, and the `absent` members. */
-function ownReasons({ health, holders, missing }: GroupState, absent: readonly MemberState[]): readonly string[] {
+function ownReasons({ health, holders, missing, isStalled }: GroupState, absent: readonly MemberState[]): readonly string[] {
   const inState = (wanted: HolderState['state']): HolderState[] => holders.filter(({ state }) => state === wanted)
   const failed = inState('failed')
   // A client only repeats what its replica has said.
@@ -107,7 +107,8 @@ function ownReasons({ health, holders, missing }: GroupState, absent: readonly M
   )
   const hasMembers = holders.some(({ role }) => role === 'member')
   const isRepeated = failed.some(({ reason }) => reason === missing)
-  const stop = hasMembers ? `Writes wait: ${missing ?? 'no leader is known'}.` : 'No running node is a member of it.'
+  const cause = isStalled ? 'it has a leader, but no member is ready' : (missing ?? 'no leader is known')
+  const stop = hasMembers ? `Writes wait: ${cause}.` : 'No running node is a member of it.'
   return [
     ...quote(failed, 'It has failed on'),
     ...(health === 'stopped' && !isRepeated ? [stop] : []),

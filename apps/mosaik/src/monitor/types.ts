@@ -190,6 +190,8 @@ export interface GroupState {
   readonly machine?: NonNullable<ListedGroupReport['machine']>
   /** Set if the health is `unknown` because every member has failed to respond, or announces trouble without serving reports. */
   readonly isUnchecked?: true
+  /** Set if the health is `stopped` although the group has a leader and a majority, because none of its members is ready. */
+  readonly isStalled?: true
   /** One member's explanation of which members are missing and what happens next. Set only while no leader is known. */
   readonly missing: string | undefined
   /** The leader of each lineage if the group has forked; otherwise empty. */

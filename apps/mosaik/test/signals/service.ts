@@ -59,11 +59,15 @@ const OPEN: Record<GroupName, (network: Network, how: Opening) => Opened> = {
   },
 }
 
-function breakable(disk: Disk, isBroken: () => boolean): Disk {
+function breakable(disk: Disk, isBroken: () => boolean, isHung: () => boolean): Disk {
   const fail = (): Promise<never> => Promise.reject(Object.assign(new Error('EIO'), { code: 'EIO' }))
   const open: Disk['open'] = async (path, mode) => {
     const file = await disk.open(path, mode)
-    return { ...file, writeDurably: (at, bytes) => (isBroken() ? fail() : file.writeDurably(at, bytes)) }
+    const writeDurably: typeof file.writeDurably = (at, bytes) => {
+      if (isHung()) return new Promise(() => {})
+      return isBroken() ? fail() : file.writeDurably(at, bytes)
+    }
+    return { ...file, writeDurably }
   }
   return { ...disk, open }
 }
@@ -74,6 +78,8 @@ export class Service {
   readonly nodes: Map<string, Running> = new Map()
   /** The replicas on which the files of the group in trouble cannot be written. */
   readonly broken: Set<string> = new Set()
+  /** The replicas on which the writes of the group in trouble never end. */
+  readonly hung: Set<string> = new Set()
   /** The id that the group in trouble has in the healthy service. */
   id = ''
   readonly #group: GroupName
@@ -101,7 +107,13 @@ export class Service {
     const storage = (id: GroupId): LogStore => {
       const disk = world.disk(label).mount({ clock: world.clock })
       if (!isInTrouble) return fileLog(`/data/${id}`, { disk })
-      const store = fileLog(`/data/${id}`, { disk: breakable(disk, () => this.broken.has(label)) })
+      const store = fileLog(`/data/${id}`, {
+        disk: breakable(
+          disk,
+          () => this.broken.has(label),
+          () => this.hung.has(label),
+        ),
+      })
       return how.hangs ? Object.assign(store, { open: () => new Promise(() => {}) }) : store
     }
     const role = label === 'web' ? { client: true } : { replicas: 3, groups: { storage }, ...this.#options }

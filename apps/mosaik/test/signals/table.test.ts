@@ -27,6 +27,8 @@ const TABLE = [
   ['corrupt on r2 and r3',               { unready: 'r2 r3 web', doctor: 1, backup: 1, ls: 'stopped',  page: 'critical', says: 'failed on r2, r3' }],
   ['apply throws',                       { unready: ALL,         doctor: 1, backup: 1, ls: 'failed',   page: 'critical', says: 'ERR_GROUP_FAILED', only: ['auction'] }],
   ['the store fails on r3',              { unready: 'r3',        doctor: 1, backup: 0, ls: 'failed',   page: 'critical', says: 'failed on r3: its store has failed, and is reopened', dead: 'r3' }],
+  ['all disks hang',                     { unready: ALL,         doctor: 1, backup: 1, ls: 'stopped',  page: 'critical', says: 'its store has not completed a write' }],
+  ['the disk of the only member hangs',  { unready: 'r1 web',    doctor: 1, backup: 1, ls: 'stopped',  page: 'critical', says: 'its store has not completed a write' }],
   ['r2 and r3 return without its store', { unready: ALL,         doctor: 1, backup: 1, ls: 'stopped',  page: 'critical', says: 'returned without their data' }],
   ['dropped by the replicas',            { unready: 'web',       doctor: 1, backup: 1, ls: 'stopped',  page: 'critical', says: 'No running node is a member of it. On web: no replica is known' }],
   ['dropped by r3',                      { unready: '',          doctor: 0, backup: 0, ls: 'at-risk',  page: 'warning',  says: 'r3 runs, but not this group' }],

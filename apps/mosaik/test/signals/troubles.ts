@@ -45,6 +45,22 @@ export const TROUBLES: Readonly<Record<string, (service: Service) => unknown>> =
     await service.write(4).catch(() => {})
     await service.pass(60)
   },
+  async 'all disks hang'(service) {
+    for (const label of REPLICAS) service.hung.add(label)
+    await service.write(4).catch(() => {})
+  },
+  async 'the disk of the only member hangs'(service) {
+    for (const label of REPLICAS) service.kill(label)
+    await service.stop('web')
+    service.changeFiles('r1', erase)
+    await service.start('r1', { options: { replicas: 1 } })
+    for (const label of ['r2', 'r3']) await service.start(label, { skips: true })
+    await service.start('web')
+    await service.pass(30)
+    await service.write(4)
+    service.hung.add('r1')
+    await service.write(5).catch(() => {})
+  },
   async 'at the memory limit'(service) {
     for (let n = 0; n < 100; n++) await service.write(n, 50_000).catch(() => {})
   },

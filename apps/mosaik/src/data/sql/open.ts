@@ -38,7 +38,7 @@ export async function openRunningSql(
         sanitize(conflict.map(describeSide).join('; ')),
         CONFLICT_STEPS,
       )
-    const isServed = health === 'failed' ? leader !== undefined : health !== 'stopped'
+    const isServed = health === 'failed' ? leader !== undefined : health !== 'stopped' || state.isStalled === true
     if (isServed) return database
     await database.group.close()
     throw new MosaikError('ERR_OFFLINE', `the database has no majority of its voters; run "mosaik group ${id.slice(0, 10)}" for details`)

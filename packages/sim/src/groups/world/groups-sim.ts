@@ -129,7 +129,9 @@ export class RegisterRun extends MemberRun {
 
   override get isReopening(): boolean {
     const groups = this.proc.top as Groups
-    return this.isOnDisk && [groups.failures?.() ?? [], groups.describe()].every((list) => list.some(({ id }) => id === this.group.id))
+    // A member with a damaged state has failed too, but it keeps its store open.
+    const stopped = groups.failures?.().filter(({ needsRestart }) => needsRestart !== undefined) ?? []
+    return this.isOnDisk && [stopped, groups.describe()].every((list) => list.some(({ id }) => id === this.group.id))
   }
 
   get digest(): number {
