@@ -12,7 +12,7 @@ import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import type { ClientArguments, ClientReport } from './client.ts'
 
 export const PLACES = [0, 1, 2]
-const MOSAIK = ['--conditions=@mosaik/source', join(import.meta.dirname, '../../src/main.ts')]
+export const MOSAIK = ['--conditions=@mosaik/source', join(import.meta.dirname, '../../src/main.ts')]
 
 interface Replica {
   readonly child: ChildProcess
