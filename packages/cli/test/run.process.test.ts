@@ -7,6 +7,7 @@ import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
+import { canRun } from '../../../tools/test/prerequisite.ts'
 import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
@@ -98,7 +99,9 @@ it('exits 0 when the reader of its result leaves', async () => {
   expect([await exit, await stderr]).toEqual([[0, null], ''])
 })
 
-it.runIf(existsSync('/dev/full')).each([[['--way', 'waits', '--json']], [['--help']]])('with %j, exits 1 on a full disk', (flags) => {
+it
+  .runIf(canRun('a full disk', existsSync('/dev/full') ? undefined : 'there is no /dev/full'))
+  .each([[['--way', 'waits', '--json']], [['--help']]])('with %j, exits 1 on a full disk', (flags) => {
   const full = openSync('/dev/full', 'w')
   onTestFinished(() => closeSync(full))
   const words = ['--conditions=@mosaik/source', PROGRAM, ...flags]

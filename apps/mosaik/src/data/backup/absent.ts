@@ -35,7 +35,14 @@ export async function readEarlier(
     if ('path' in backup) return 'plain'
     const { collections, groups = [], files = [] } = backup
     return [
-      ...collections.map(({ id, name, kind, group, definition, database }) => ({ id, name, kind, group, definition, database })),
+      ...collections.map(({ id, name, kind, group, definition, database }) => ({
+        id,
+        name,
+        kind,
+        group,
+        definition,
+        ...(database && { database }),
+      })),
       ...[...groups.filter((each) => !hasNoMachine(each)), ...files].map(({ name, kind, group }) => ({ name, kind, group })),
     ]
   } catch (error) {

@@ -63,7 +63,7 @@ export function collectionTitle({ kind, name, group, definition, database }: Can
 }
 
 /** Returns the entry of a backup's list of what is missing. */
-export function failureOf(candidate: Candidate, reason: string): Failure {
+export function missingEntry(candidate: Candidate, reason: string): Failure {
   return { title: collectionTitle(candidate), reason, exclude: shortId(candidate.group) }
 }
 

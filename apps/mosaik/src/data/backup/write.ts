@@ -12,7 +12,7 @@ import { encodeBackup, type Failure, framedBackup, type SavedFile } from './file
 import { copyGroup, type FileSink, type GroupOptions, type OwnGroup } from './groups.ts'
 import { RECORD, RecordWriter } from './records.ts'
 import type { CopiedBackup } from './save.ts'
-import { failureOf } from './selection.ts'
+import { missingEntry } from './selection.ts'
 
 /** A database of gigabytes would take minutes at the default level. */
 const FAST_GZIP = { level: constants.Z_BEST_SPEED, chunkSize: 2 ** 18 }
@@ -126,7 +126,7 @@ class BackupWriter {
       return file
     } catch (error) {
       this.#options.signal.throwIfAborted()
-      this.#missing.push(failureOf(group, (error as Error).message))
+      this.#missing.push(missingEntry(group, (error as Error).message))
       return undefined
     }
   }
