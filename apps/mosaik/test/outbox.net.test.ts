@@ -30,7 +30,7 @@ async function startShop() {
     return await typed(words, { me, network: 'shop' })
   }
   const hasCounts = (counts) => vi.waitFor(async () => expect(await queue.fetchCounts()).toMatchObject(counts), PATIENCE)
-  return { sql, mails, mosaik, hasCounts, path: join(directory, 'backup') }
+  return { sql, mails, queue, mosaik, hasCounts, path: join(directory, 'backup') }
 }
 
 it.each([
@@ -55,6 +55,22 @@ it.each([
   await vi.waitFor(async () => expect(await effects()).toEqual(expected), PATIENCE)
   await hasCounts({ waiting: 0, active: 0, failed: 0 })
   expect(await effects()).toEqual(expected)
+})
+
+it('leaves a job removed after a restore of SQL alone', async () => {
+  const { sql, mails, queue, mosaik, hasCounts, path } = await startShop()
+  const column = async (query) => (await sql.execute(query)).rows.map((row) => row[0])
+  await sql.batch([mails.toAdd(1), mails.toAdd(2)])
+  await hasCounts({ waiting: 2 })
+  await mosaik('backup', path, KEY, '--only=sql')
+  await queue.remove((await column("SELECT 'sql:' || seq || ':' || token FROM mosaik_jobs ORDER BY seq"))[0])
+  const states = () => column('SELECT state FROM mosaik_jobs ORDER BY seq')
+  await vi.waitFor(async () => expect(await states()).toEqual(['dropped', 'open']), PATIENCE)
+
+  await mosaik('restore', path, '--replace', KEY)
+  await vi.waitFor(async () => expect(await states()).toEqual(['dropped', 'open']), PATIENCE)
+  expect(await queue.fetchCounts()).toMatchObject({ waiting: 1 })
+  await mosaik('backup', path, KEY) // which checks the sums of the restored file
 })
 
 it("lets doctor show a client's rejected rows", async () => {

@@ -268,6 +268,7 @@ async function write(run: Run<RestoreFlags>, selected: Selected, files: readonly
     exclude: options.exclude,
     groupSecrets: options.groupSecret,
     savedGroups: selected.savedGroups,
+    withQueues: collections.some(({ kind }) => kind === 'work-queue'),
     onReplaced: (group, bytes) => {
       replaced.push(sqlTitle(group))
       progress.note(`${sqlTitle(group)}: ${formatBytes(bytes)}, replaced`)

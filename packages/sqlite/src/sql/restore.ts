@@ -25,6 +25,8 @@ import { typeOfTuple } from './wire/tuples.ts'
 
 export { verifyBackup } from '../driver/restore.ts'
 
+export { keepDroppedJobs } from './dropped-jobs.ts'
+
 const PART_BYTES = 2 ** 20
 const PARTS_IN_FLIGHT = 4
 /** Timeout of a part, ms. It outlasts the restart of a replica. */

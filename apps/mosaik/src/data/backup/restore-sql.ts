@@ -38,6 +38,8 @@ export interface SqlRestoreOptions extends CollectionFilter {
   /** The ids of all groups of the file, selected or not. */
   readonly savedGroups: ReadonlySet<GroupId>
   readonly replace: boolean
+  /** Whether the restore also replaces a WorkQueue, and thereby undoes the removal of its jobs. */
+  readonly withQueues: boolean
   readonly signal: AbortSignal
   readonly onProgress: (title: string, done: number, total: number) => void
   readonly onReplaced: (group: GroupState, bytes: number) => void
@@ -48,9 +50,8 @@ interface RunningSql {
   readonly sql: SqlClient
 }
 
-interface SqlStep {
+interface SqlStep extends RunningSql {
   readonly file: PreparedDatabase
-  readonly state: GroupState
   readonly restore: SqlRestore
 }
 
@@ -102,15 +103,15 @@ export class SqlRestores implements AsyncDisposable {
         throw refused(`the ${title} cannot be restored: ${error.message}`)
       })
       if (hasTables && !replace) throw refused(`the ${title} already has tables; give --replace to replace its whole database`)
-      this.#steps.push({ file, state, restore })
+      this.#steps.push({ file, state, sql, restore })
     }
     this.#checkRoom(await refreshMembers(this.#client, signal))
   }
 
   async prepare(signal: AbortSignal): Promise<void> {
-    for (const { file, state, restore } of this.#steps) {
-      const onProgress = (done: number): void => this.#options.onProgress(sqlTitle(state), done, file.bytes)
-      await restore.stage(file.path, { signal, onProgress }).catch((cause: Error) => {
+    for (const step of this.#steps) {
+      const { state } = step
+      await this.#stage(step, signal).catch((cause: Error) => {
         signal.throwIfAborted()
         throw new MosaikError(
           'ERR_INTERRUPTED',
@@ -119,6 +120,13 @@ export class SqlRestores implements AsyncDisposable {
         )
       })
     }
+  }
+
+  async #stage({ file, state, sql, restore }: SqlStep, signal: AbortSignal): Promise<void> {
+    const { keepDroppedJobs } = await loadRestoring()
+    if (!this.#options.withQueues) await keepDroppedJobs(sql, file.path, { signal })
+    const onProgress = (done: number): void => this.#options.onProgress(sqlTitle(state), done, file.bytes)
+    await restore.stage(file.path, { signal, onProgress })
   }
 
   async replace(signal: AbortSignal): Promise<void> {
