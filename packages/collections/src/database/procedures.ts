@@ -1,7 +1,7 @@
 import { type CanonicalValue, MosaikError } from '@mosaik/core'
 import { check, closedError, deadline, renderError, withoutContext } from '@mosaik/core/internal'
 import type { CallOptions, LineageId } from '@mosaik/raft'
-import type { ProcedureHandler, ProcedureRouter } from '@mosaik/raft/internal'
+import { type ProcedureHandler, type ProcedureRouter, readOnlyError } from '@mosaik/raft/internal'
 import { retryTransient } from '../host/log.ts'
 import type { Database } from '../types/database.ts'
 import type { DatabaseRuntime } from './runtime.ts'
@@ -97,6 +97,8 @@ export class DatabaseProcedures {
     const { endpoint, log } = this.#host
     const timeout = options.timeout === Infinity ? Infinity : check.duration('timeout', options.timeout, { default: 15_000 })
     this.#host.signal.throwIfAborted()
+    if (log.client?.isReader === true)
+      throw readOnlyError(`it cannot call the procedure ${name}, which may write; use the database's secret`)
     const route = this.#routes.get(name) ?? withoutContext(() => this.#route(name))
     let isSent = false
     const late = (): Error =>

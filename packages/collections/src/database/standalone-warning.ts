@@ -1,5 +1,6 @@
 import { Alarm } from '@mosaik/core/internal'
 import type { Groups } from '@mosaik/raft'
+import { parseReadKey } from '@mosaik/raft/internal'
 import { groupKeyOf, storeIdOf } from '../definition.ts'
 import type { LocalCopy } from '../host/local-copy.ts'
 import { machineName } from '../machine/machine.ts'
@@ -19,7 +20,8 @@ export function standaloneWarner(
   database: LocalCopy<unknown>,
   { secret, consensus, sync, requireTicket }: DatabaseOptions,
 ): (slot: Slot, publicName: string) => void {
-  if (groups.traceOf === undefined) return () => {}
+  // The key of a standalone collection cannot be derived from a database's read key.
+  if (groups.traceOf === undefined || parseReadKey(secret ?? '') !== undefined) return () => {}
   const { clock, logger, signal } = database
   const known = new Set<string>()
   const unwarned = new Set<Opened>()

@@ -42,6 +42,8 @@ export interface ClientSide {
   readonly replica: PeerId | undefined
   /** The lineage of the changes that are being applied. The log's `lineage` follows at the end of their frame. */
   readonly feedLineage: LineageId | undefined
+  /** See `GroupClient.isReader`. */
+  readonly isReader: boolean
   /** See `GroupClient.setbacks`. */
   readonly setbacks: number
   /** The error that has ended the client, or that of a dropped copy. */

@@ -34,3 +34,4 @@ export { type EntryKind, formatOf, packEntries, splitSnapshot, type WholeKind } 
 export type { DisplacedSummary, DisplacedText } from '../host/displaced-values.ts'
 export type { CollectionDescription } from '../types/collections.ts'
 export type { CollectionDetails } from '../types/index.ts'
+export { readKeyOfStore } from '../read-key.ts'

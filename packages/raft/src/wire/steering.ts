@@ -23,6 +23,9 @@ const READ_ACTIONS = ['read', 'read-stale', 'use', 'call', 'serve'] as const
 /** Close reason for a leadership transfer whose target is an observer. */
 export const CannotLead: CloseReason = Object.freeze({ code: 30_422, name: 'CannotLead' })
 
+/** Close reason for a request that the caller's read key does not allow. */
+export const ReadOnly: CloseReason = Object.freeze({ code: 30_407, name: 'ReadOnly', detail: 'the key is read-only' })
+
 export interface SteerInstruction {
   readonly group: GroupId
   readonly action: (typeof STEER_ACTIONS | typeof READ_ACTIONS)[number]

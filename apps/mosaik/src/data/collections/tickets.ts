@@ -1,6 +1,7 @@
 import { storeIdOf } from '@mosaik/collections/internal'
 import { sleep, validateTickets } from '@mosaik/core'
 import { type DatabaseOptions, MosaikError } from '@mosaik/node'
+import { isReadOnlyError } from '@mosaik/raft/internal'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState } from '../../monitor/index.ts'
 import { plural } from '../../terminal/units.ts'
@@ -52,7 +53,7 @@ export function isWrongKey(error: unknown): boolean {
 }
 
 export function withTicketAdvice(cause: unknown): unknown {
-  if (!MosaikError.is(cause, 'ERR_NOT_ALLOWED') || isWrongKey(cause)) return cause
+  if (!MosaikError.is(cause, 'ERR_NOT_ALLOWED') || isWrongKey(cause) || isReadOnlyError(cause)) return cause
   const advice = isEarly(cause) ? CORRECT_TIMES : GIVE_TICKET
   return new MosaikError('ERR_NOT_ALLOWED', `${cause.message}; ${advice}`, { cause })
 }

@@ -107,6 +107,9 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
   get feedLineage(): LineageId | undefined {
     return this.#client.feedLineage
   }
+  get isReader(): boolean {
+    return this.#client.isReader
+  }
   get setbacks(): number {
     return this.#client.setbacks
   }

@@ -19,6 +19,8 @@ type AskOptions = { readonly consistency: 'weak' } | WaitOptions
 
 /** What a client needs of its group. */
 export interface SqlGroup {
+  /** True if the group refuses all writes of this client. */
+  readonly isReader?: boolean
   execute(command: unknown): Promise<{ readonly reply: unknown }>
   query(query: unknown, options?: AskOptions): Promise<{ readonly result: unknown; readonly index: number }>
   close(): Promise<void>
