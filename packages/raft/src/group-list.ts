@@ -49,6 +49,7 @@ export function storedGroupOf({ directory, manifest }: FoundStore): StoredGroup 
     kind,
     title: manifest?.title,
     machine: manifest && placeIn(manifest),
+    ...(typeof manifest?.machine === 'string' && { machineName: manifest.machine }),
     role: 'stored',
     state: 'unopened',
     reason: 'nothing on this node has opened its store',

@@ -55,6 +55,8 @@ export interface StoredGroup extends Pick<GroupIdentity, 'name' | 'kind'> {
   readonly reason: string
   readonly title: string | undefined
   readonly machine: MachinePlace | undefined
+  /** The `name` of the group's state machine, if it has one. */
+  readonly machineName?: string
   readonly directory: string
 }
 

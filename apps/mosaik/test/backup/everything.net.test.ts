@@ -200,14 +200,16 @@ it.each([
   const network = await node('second', options)
   const tenant = network.database('tenant')
   const own = network.groups.join({ key: groupKey('ledger key'), machine: ledger() })
-  await Promise.all([tenant.writer(defineMap('notes')).set('a', 1), own.execute(1)])
+  // Locks are never saved, so their store is not missing.
+  const locks = network.collections.writer(defineLocks('doors'))
+  await Promise.all([tenant.writer(defineMap('notes')).set('a', 1), own.execute(1), locks.when.online()])
   const keys = [...KEY, '--group-secret', 'ledger key']
   const command = ['backup', path('shop.gz'), ...keys]
   await mosaik(command)
   if (source === 'a store') writeFileSync(path('shop.gz'), '')
   const good = readFileSync(path('shop.gz'))
   const ids = [tenant.group.id, own.id].map((id) => id.slice(0, 10))
-  await Promise.all([tenant.close(), own.close()])
+  await Promise.all([tenant.close(), own.close(), locks.close()])
   const open = async () => (await mosaik(['ls', 'groups'])).filter(({ health }) => health !== 'unopened')
   await expect.poll(open, { timeout: 20_000 }).toHaveLength(2)
 

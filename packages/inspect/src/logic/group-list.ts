@@ -15,13 +15,19 @@ export function reportedGroups(groups: readonly ListedGroup[], areNamesShown: bo
     .map((group) => ({
       id: group.id,
       name: areNamesShown ? group.name?.toWellFormed() : undefined,
-      kind: group.kind,
+      kind: kindOf(group),
       role: group.role,
       state: group.state,
       reason: reportedReason(group, areNamesShown),
       machine: group.machine,
       ...(group.role === 'stored' && areNamesShown && { directory: short(group.directory) }),
     }))
+}
+
+/** The store of a standalone collection has its kind only in the name of its state machine, such as `mosaik.locks.<id>`. */
+function kindOf(group: ListedGroup): string {
+  if (group.role !== 'stored' || group.kind !== 'collection') return group.kind
+  return group.machineName?.split('.')[1] ?? group.kind
 }
 
 /** An error may quote the program's data, so a report has only its codes. The other reasons may have names and paths. */
