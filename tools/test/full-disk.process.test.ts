@@ -110,7 +110,7 @@ describe.runIf(canRun('a disk that fills', missing))('on a disk that fills', () 
     'tee image build --packages INPUTS --entry INPUTS/quote --out image',
   ])('"%s" exits with 1', { timeout: 60_000 * TIME_FACTOR }, async (line) => {
     const whole = await run(line)
-    expect(whole).toMatchObject({ code: 0 })
+    expect(whole.code, whole.stderr).toBe(0)
     const last = whole.bytes.length - 1
     for (const limit of sized([last], [0, Math.floor(last / 2), last])) {
       let cut = await run(line, limit)
