@@ -169,8 +169,8 @@ export interface NetworkOptions {
    */
   inspect?: false | { requireTicket?: TicketValidator | readonly TicketValidator[] }
   /**
-   * Destination of log lines, or `false` to log nothing. By default, warnings, errors and the namespaces that `DEBUG`
-   * selects (`DEBUG=mosaik:*`) go to standard error.
+   * Destination of log lines, or `false` to log nothing. By default, warnings, errors, the audit trail and the namespaces
+   * that `DEBUG` selects (`DEBUG=mosaik:*`) go to standard error.
    */
   logger?: ApplicationLogger | false
   /** Registry for the node's metrics. Default: a new one from `createMetrics()`. */

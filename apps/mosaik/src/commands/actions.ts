@@ -5,6 +5,7 @@ import type { Duration } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
 import { type Collection, MosaikError } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
+import { auditedOf, declare } from '../data/audit.ts'
 import { commandNameOf, locateCollection } from '../data/collections/find.ts'
 import type { CollectionState } from '../monitor/index.ts'
 import { MAY_BE_STARTING, outageOf } from '../data/collections/copy.ts'
@@ -16,6 +17,17 @@ import { sanitize } from '../terminal/text.ts'
 
 /** The actions that print stored data, which a script may take for all of it. */
 export const PRINTING_ACTIONS: ReadonlySet<string> = new Set(['export', 'get', 'ls', 'read'])
+
+/** The actions that change nothing. Every other one is declared for the audit trail. */
+export const READING_ACTIONS: ReadonlySet<string> = new Set([
+  ...PRINTING_ACTIONS,
+  'counts',
+  'cursors',
+  'schedules',
+  'status',
+  'ttl',
+  'watch',
+])
 
 export interface ActionFlags {
   readonly name: string
@@ -82,6 +94,8 @@ export function actionCommand<Handle, Flags extends object>({
       if (action.isLive?.(options) !== true) assertAvailable(client, found)
       const handle = await openFound(client, found, { secret, signal, copy: action.copy ?? true })
       using _outages = reportLeaderless(run, client, handle)
+      if (!READING_ACTIONS.has(options.action))
+        await declare(client, auditedOf(found, secret), `${commandNameOf(kind)} ${options.action}`, signal)
       const withCopy = async (): Promise<Handle> =>
         (found.database === undefined ? handle : await openFound(client, found, { secret, signal })) as Handle
       await action.run({ ...run, client, handle: handle as Handle, screen: createScreen(output, options), withCopy })

@@ -2,6 +2,7 @@ import { Argument, Option, type ProgramCommand, type Run, wholeNumber } from '@m
 import type { EntryKind } from '@mosaik/collections/internal'
 import { type CollectionInfo, type Database, generateSecretKey, MosaikError } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
+import { auditedOf, declare } from '../data/audit.ts'
 import { chooseAmong, type CollectionQuery, findCollection, isCalled, searchCollections } from '../data/collections/find.ts'
 import { hasAdapter } from '../data/collections/kinds.ts'
 import { homeOf, openFound } from '../data/collections/open.ts'
@@ -97,6 +98,7 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
   const isFound = (each: CollectionInfo): boolean => each.name === (found.name ?? name) && each.version === found.definition.options.version
   if (found.database !== undefined && !(await (homeOf(client, handle) as Database).fetchList({ signal })).some(isFound))
     throw invalidOption(`bench write would create ${quoted(name)}, which nobody has written yet; name another collection of its database`)
+  await declare(client, auditedOf(found, secret), 'bench write', signal)
   const speed = await measureWrites(handle, kind, client.network.discovery.endpoint.clock, options.seconds * 1_000, signal)
   output.value({ what: 'write', name, ...speed, together: CONCURRENT_WRITES })
   const screen = createScreen(output, options)

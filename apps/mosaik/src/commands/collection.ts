@@ -3,7 +3,8 @@ import { encodingFlag } from '@mosaik/cli/internal'
 import type { CollectionEntry, EntryKind } from '@mosaik/collections/internal'
 import { type CellWriter, type Collection, type MapWriter, MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
-import { locateCollection } from '../data/collections/find.ts'
+import { auditedOf, declare } from '../data/audit.ts'
+import { commandNameOf, locateCollection } from '../data/collections/find.ts'
 import { keyIn, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
 import { withExcerpt } from '../data/collections/map-excerpt.ts'
 import { openFound } from '../data/collections/open.ts'
@@ -24,6 +25,7 @@ import {
   groupFlag,
   helpOf,
   PRINTING_ACTIONS,
+  READING_ACTIONS,
   reportLeaderless,
   secretFlag,
 } from './actions.ts'
@@ -116,6 +118,7 @@ function collectionCommand(kind: EntryKind): ProgramCommand<Flags> {
       const opened = await openFound(client, found, { secret, signal: run.signal, copy: keys === undefined })
       const handle = keys === undefined ? opened : await withExcerpt(opened, keys, run.signal)
       using _outages = reportLeaderless(run, client, handle)
+      if (!READING_ACTIONS.has(action)) await declare(client, auditedOf(found, secret), `${commandNameOf(kind)} ${action}`, run.signal)
       const total = keys === undefined ? undefined : found.size
       await chosen.run({ ...run, client, handle, screen: createScreen(run.output, run.options), kind, adapter, total, read })
     },

@@ -2,10 +2,11 @@ import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { readText } from '@mosaik/cli/files'
 import { encodingFlag } from '@mosaik/cli/internal'
 import { abortable } from '@mosaik/core/internal'
-import { MosaikError } from '@mosaik/node'
+import { groupKey, MosaikError } from '@mosaik/node'
 import type { SqlClient, SqlError, SqlResultSet } from '@mosaik/sqlite'
 import { messageFor, QUERY, scriptStepOf, statementKind } from '@mosaik/sqlite/internal'
 import { connectToNetwork } from '../connect.ts'
+import { declare } from '../data/audit.ts'
 import { withTicketAdvice } from '../data/collections/tickets.ts'
 import { safeJson } from '../data/files/cells.ts'
 import { type Format, FORMATS, writeLines } from '../data/files/export.ts'
@@ -43,6 +44,8 @@ export const sql: ProgramCommand<SqlFlags> = {
     const statements = parseScript(await scriptOf(run))
     using client = await connectToNetwork(run, 'acting')
     await using database = await openRunningSql(client, options.groupSecret, run)
+    if (options.write === true && options.groupSecret !== undefined)
+      await declare(client, { group: database.group.id, key: groupKey(options.groupSecret) }, 'sql write', signal)
     const results = await abortable(execute(run, database, statements), signal).catch((cause: unknown) => {
       throw explainFailure(run, statements, cause)
     })

@@ -5,6 +5,7 @@ import { secretOfTexts } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
 import { connectToNetwork } from '../connect.ts'
 import { accessible, withFullName } from '../data/collections/find.ts'
+import { auditedOf, declare } from '../data/audit.ts'
 import { homeOf, openFound } from '../data/collections/open.ts'
 import { referenceOf } from '../monitor/collections.ts'
 import type { Monitor } from '../monitor/index.ts'
@@ -53,7 +54,8 @@ export const ui: ProgramCommand<UiFlags> = {
         const kind = found.kind as CollectionKind
         const allowed = await withFullName(client, accessible(found, undefined), signal)
         const handle = await openFound(client, allowed, { secret: undefined, signal })
-        return { kind, handle, ...(found.database && { database: homeOf(client, handle) }) }
+        const declareAct = (act: string): Promise<void> => declare(client, auditedOf(found, undefined), act, signal)
+        return { kind, handle, declareAct, ...(found.database && { database: homeOf(client, handle) }) }
       },
     })
     const trends = createTrends()

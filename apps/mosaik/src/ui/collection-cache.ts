@@ -9,6 +9,8 @@ export type Handle = Collection<unknown>
 export interface CachedCollection {
   readonly kind: CollectionKind
   readonly handle: Handle
+  /** Has a replica add a change of the collection to its audit trail. */
+  declareAct(act: string): Promise<void>
   /** The database that this node has opened for the handle. It closes with its last handle. */
   readonly database?: { close(): Promise<void> }
 }

@@ -86,16 +86,19 @@ export function networkHandlers({ network, overview, cache }: NetworkSource): Pi
       async edit(body) {
         const { group, ...edit } = editIn(body)
         using lent = await cache.acquire(group)
+        await lent.collection.declareAct(edit.put === undefined ? 'page delete' : 'page set')
         return await writeEdit(withAdapter(lent.collection), edit)
       },
       async queue(body) {
         const change = queueChangeIn(body)
         using lent = await cache.acquire(change.group)
+        await lent.collection.declareAct(`page jobs ${change.action.replace('All', '-all')}`)
         return await changeQueue(queueOf(lent.collection), change)
       },
       async job(body) {
         const change = jobChangeIn(body)
         using lent = await cache.acquire(change.group)
+        await lent.collection.declareAct(`page jobs ${change.action}`)
         await changeJob(queueOf(lent.collection), change)
       },
     }),

@@ -34,6 +34,7 @@ const GAUGES = {
   'groups.active': 'Groups that this node is a member of, including those of collections.',
   'groups.state': '1 for each group that this node has open or stored. Its labels give the role and the state.',
   'groups.failed': '1 for each group that has failed on this node, until it works again or is closed.',
+  'groups.backup.timestamp.seconds': 'Time at which this member last supplied a whole backup of the group, in seconds since the epoch.',
   'groups.clients': 'Clients that this replica serves.',
   'groups.clients.lag': 'Most entries that this replica has applied since its last message to one client.',
   'groups.clients.queued.bytes': 'Most bytes that wait on the link to one client.',
@@ -94,6 +95,8 @@ const GAUGES = {
 }
 
 const COUNTERS = {
+  'audit.refusals': 'Keys, tickets, tokens and writes that this node has refused, with or without a line in the audit trail.',
+  'sql.http.requests': "Requests to SQLite's HTTP port, by the status of the response.",
   'metrics.overflowed': 'Times that a new time series was not created because the registry had reached maxSeries.',
   'network.connections.opened': 'Connections that were verified.',
   'network.connections.refused': 'Connections that ended before they were verified, by reason.',

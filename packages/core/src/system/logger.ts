@@ -1,11 +1,11 @@
 import { format } from 'node:util'
 import weald from 'weald'
 import { logLineOf } from '../log/log-line.ts'
-import { type Logger, ownLogger } from '../log/logger.ts'
+import { AUDIT_COMPONENT, type Logger, ownLogger } from '../log/logger.ts'
 
 /**
  * The default logger. It writes each warning and error to stderr as one line, followed by the stack of an exception.
- * The `DEBUG` environment variable enables more output by namespace, as in libp2p.
+ * It also writes the audit trail, unless `DEBUG` has `-mosaik:audit`. The `DEBUG` environment variable enables more output by namespace, as in libp2p.
  *
  * Each component has one namespace per log level. For example, discovery uses `mosaik:discovery` for info. It appends
  * `:trace` to that name for debug messages, `:warn` for warnings and `:error` for errors.
@@ -37,7 +37,7 @@ function debugLine(namespace: string): ReturnType<typeof weald> {
 function namespaceLogger(namespace: string): Logger {
   return ownLogger({
     debug: traceLine(`${namespace}:trace`),
-    info: line(namespace),
+    info: namespace === AUDIT_COMPONENT ? warningLine(namespace) : line(namespace),
     warn: warningLine(`${namespace}:warn`),
     error: warningLine(`${namespace}:error`),
     forComponent: namespaceLogger,
@@ -52,7 +52,7 @@ function line(namespace: string): Line {
 }
 
 /**
- * Returns a log function for warnings or errors. It writes even if the `DEBUG` variable does not select `namespace`. In
+ * Returns a log function for warnings, errors or the audit trail. It writes even if the `DEBUG` variable does not select `namespace`. In
  * that case it prints a plain line, without time or colour.
  */
 function warningLine(namespace: string): Line {

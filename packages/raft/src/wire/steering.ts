@@ -1,7 +1,7 @@
 import { blake3 } from '@noble/hashes/blake3.js'
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { CloseReason, GroupId, NetworkId, PeerId } from '@mosaik/core'
-import { malformed, maybe, oneOf, peerIdShape, toCanonical, struct, uniqueIdShape } from './shape.ts'
+import { flag, malformed, maybe, oneOf, optional, peerIdShape, toCanonical, struct, uniqueIdShape } from './shape.ts'
 
 /**
  * The protocol with which a node outside a group sends one request to a member: to transfer leadership, to recover the
@@ -14,6 +14,8 @@ export const STEER_PROTOCOL = '/mosaik/steer/1.0'
 export const MAX_STEER_BYTES = 1024
 /** Like a read of `STEER_PROTOCOL`, but a second message has a question for `GroupLeadership.onQuestion`. */
 export const ASK_PROTOCOL = '/mosaik/ask/1.0'
+/** Like a request of `STEER_PROTOCOL`, but with the action `declare`, which only adds a line to the member's audit trail. */
+export const DECLARE_PROTOCOL = '/mosaik/declare/1.0'
 /** A question may hold a command, so it has a link's highest limit. */
 export const MAX_QUESTION_BYTES: number = 16 * 1024 * 1024
 export const STEER_ACTIONS = ['transfer', 'recover', 'upgrade'] as const
@@ -28,22 +30,33 @@ export const ReadOnly: CloseReason = Object.freeze({ code: 30_407, name: 'ReadOn
 
 export interface SteerInstruction {
   readonly group: GroupId
-  readonly action: (typeof STEER_ACTIONS | typeof READ_ACTIONS)[number]
+  readonly action: (typeof STEER_ACTIONS | typeof READ_ACTIONS)[number] | 'declare'
   readonly to: PeerId | undefined
 }
 
 export interface SteerRequest extends SteerInstruction {
   readonly proof: Uint8Array
+  /** For `declare`, the name of the act. */
+  readonly act?: string
+  /** For a read, whether the caller saves the state as a backup. */
+  readonly isBackup?: boolean
 }
+
+const ACT = /^[a-z][a-z -]{0,39}$/
 
 const REQUEST = struct<SteerRequest>({
   group: uniqueIdShape,
-  action: oneOf(...STEER_ACTIONS, ...READ_ACTIONS),
+  action: oneOf(...STEER_ACTIONS, ...READ_ACTIONS, 'declare'),
   to: maybe(peerIdShape),
   proof: (value, what) => {
     if (!(value instanceof Uint8Array)) throw malformed(what)
     return value
   },
+  act: optional((value, what) => {
+    if (typeof value !== 'string' || !ACT.test(value)) throw malformed(what)
+    return value
+  }),
+  isBackup: optional(flag),
 })
 
 export const encodeSteerRequest = (request: SteerRequest): Uint8Array => canonical(toCanonical(request))

@@ -5,6 +5,7 @@ import { MosaikError } from '@mosaik/core'
 import { check } from '@mosaik/core/internal'
 import { SqlHandle } from '../sql/driver/client.ts'
 import type { SqlClient } from '../sql/types.ts'
+import { accessRecordOf } from './driver/access-record.ts'
 import { Bodies } from './driver/bodies.ts'
 import { serviceOf } from './driver/service.ts'
 import { bearerCheck, checkedTokens } from './driver/tokens.ts'
@@ -64,6 +65,7 @@ export function sqlHandler(
   const isAuthorized = bearerCheck(checkedTokens('token', options?.token))
   const service = serviceOf(client)
   const { clock, logger } = SqlHandle.siblingsOf(client).calls.endpoint
+  const record = accessRecordOf(client)
   const bodies = new Bodies(clock, service.room, (start) => service.refuse(start))
   return (request, response, next) => {
     const { method, url = '', headers } = request
@@ -72,7 +74,10 @@ export function sqlHandler(
     // The token tells Turso's shell from the callers of an application's own `/dump`.
     const isDumpOfDatabase = path === '/dump' && isAuthorized(headers.authorization)
     if (route === undefined && next !== undefined && !isDumpOfDatabase) return next()
-    const send = (reply: Reply, more?: Record<string, string>): void => bodies.send(request, response, reply, { ...HEADERS, ...more })
+    const send = (reply: Reply, more?: Record<string, string>): void => {
+      record.responded(reply.status)
+      bodies.send(request, response, reply, { ...HEADERS, ...more })
+    }
     const refuse = (status: number, code: string, message: string, more?: Record<string, string>): void =>
       send(refusalOf(new ProtocolError(code, message, status)), more)
     if (route === undefined && /\/dump(?:\?|$)/.test(url)) return send(...dumpRefusal(headers['accept-encoding']))
@@ -82,7 +87,10 @@ export function sqlHandler(
     if (!allowed.includes(method ?? ''))
       return refuse(405, 'ERR_UNSUPPORTED', `this path takes only ${allowed[0]}`, { allow: allowed.join(', ') })
     if (route === 'version') return send(EMPTY)
-    if (!isAuthorized(headers.authorization)) return refuse(401, 'UNAUTHORIZED', UNAUTHORIZED, { 'www-authenticate': 'Bearer' })
+    if (!isAuthorized(headers.authorization)) {
+      record.refusedToken(request.socket?.remoteAddress)
+      return refuse(401, 'UNAUTHORIZED', UNAUTHORIZED, { 'www-authenticate': 'Bearer' })
+    }
     const gone = new AbortController()
     response.on('close', () => response.writableEnded || gone.abort())
     const share = service.room.share()

@@ -1,6 +1,6 @@
 /** Restores SQLite files into the running groups of `openSql`. */
 import { type GroupId, shortId } from '@mosaik/core'
-import { MosaikError } from '@mosaik/node'
+import { groupKey, MosaikError } from '@mosaik/node'
 import type { SqlClient } from '@mosaik/sqlite'
 import { loadRestoring, type SqlRestore } from '@mosaik/sqlite/internal'
 import { type NetworkClient, refreshMembers } from '../../connect.ts'
@@ -8,6 +8,7 @@ import { CONFLICT_STEPS } from '../../monitor/advice.ts'
 import type { GroupState, Overview } from '../../monitor/index.ts'
 import { quoted, sanitize } from '../../terminal/text.ts'
 import { formatBytes } from '../../terminal/units.ts'
+import { declare } from '../audit.ts'
 import { openWithKey } from '../sql/open.ts'
 import type { SavedFile } from './file.ts'
 import { whyNoMember } from './groups.ts'
@@ -48,6 +49,8 @@ export interface SqlRestoreOptions extends CollectionFilter {
 interface RunningSql {
   readonly state: GroupState
   readonly sql: SqlClient
+  /** The text of the key that fits the group. */
+  readonly secret: string
 }
 
 interface SqlStep extends RunningSql {
@@ -84,7 +87,7 @@ export class SqlRestores implements AsyncDisposable {
     const overview = await refreshGroups(this.#client, signal, 'all')
     const running = await this.#findRunning(overview)
     for (const file of files) {
-      const { state, sql } =
+      const { state, sql, secret } =
         file.saved === undefined ? targetOfPlain(running, this.#options) : targetOf(file.saved, running, overview, savedGroups)
       const title = sqlTitle(state)
       if (this.#steps.some((step) => step.state === state))
@@ -103,14 +106,15 @@ export class SqlRestores implements AsyncDisposable {
         throw refused(`the ${title} cannot be restored: ${error.message}`)
       })
       if (hasTables && !replace) throw refused(`the ${title} already has tables; give --replace to replace its whole database`)
-      this.#steps.push({ file, state, sql, restore })
+      this.#steps.push({ file, state, sql, secret, restore })
     }
     this.#checkRoom(await refreshMembers(this.#client, signal))
   }
 
   async prepare(signal: AbortSignal): Promise<void> {
     for (const step of this.#steps) {
-      const { state } = step
+      const { state, secret } = step
+      await declare(this.#client, { group: state.id, key: groupKey(secret) }, 'restore', signal)
       await this.#stage(step, signal).catch((cause: Error) => {
         signal.throwIfAborted()
         throw new MosaikError(
@@ -153,7 +157,7 @@ export class SqlRestores implements AsyncDisposable {
       for (const secret of this.#options.groupSecrets) {
         const sql = await openWithKey(this.#client, state, secret)
         if (sql === undefined) continue
-        running.push({ state, sql: this.#resources.use(sql) })
+        running.push({ state, secret, sql: this.#resources.use(sql) })
         break
       }
     }

@@ -1,5 +1,6 @@
 import { MosaikError, shortId } from '@mosaik/core'
-import type { Clock, CloseReason, GroupId } from '@mosaik/core'
+import type { Clock, CloseReason, GroupId, PeerId } from '@mosaik/core'
+import { auditTrailOf } from '@mosaik/core/internal'
 import { PeerContext } from '@mosaik/discovery'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
 import type { BondsOptions } from '../types.ts'
@@ -41,6 +42,11 @@ export class BondContext extends PeerContext {
   /** Returns a random number other than 0. */
   token(): bigint {
     return ((BigInt(this.prng.uint32()) << 32n) | BigInt(this.prng.uint32())) + 1n
+  }
+
+  /** Adds a peer that may not join a group to the audit trail. */
+  auditRefusal(what: 'key' | 'ticket', peer: PeerId, { groupId, label }: LocalGroup): void {
+    auditTrailOf(this.endpoint).refused(what, { group: groupId, name: label?.name, peer, label: this.entryOf(peer)?.about?.label })
   }
 
   /** Checks whether the tickets in a peer's entry currently satisfy every validator of the group. */

@@ -241,6 +241,7 @@ export class ChannelOpener {
     if (result === 'ok') return next()
     const { logger, metrics } = this.#context
     metrics.invalidProofs.add()
+    this.#context.auditRefusal('key', this.#host.peerId, channel.group)
     logger[this.#hasWarned ? 'debug' : 'warn']('%s does not know the key of %s', this.#host.peerId, channel.group.title)
     this.#hasWarned = true
     this.#host.drop(channel, GroupCloseReasons.InvalidProof)

@@ -124,6 +124,11 @@ export class GroupMetrics implements TrafficCounter {
     this.#skipping.set(Number(isSkipping))
   }
 
+  /** Records that this member has supplied a whole backup. */
+  backedUp(): void {
+    this.#metrics.gauge(`${PREFIX}.backup.timestamp.seconds`, this.#labels).set(this.#clock.now() / MS_PER_SECOND)
+  }
+
   /** Sets the gauges that only a machine on disk has. */
   onDisk({ stateBytes, transfer }: Pick<GroupDescription, 'stateBytes' | 'transfer'>, isDisputed: boolean): void {
     this.#onDisk ??= DISK_GAUGES.map((name) => this.#metrics.gauge(`${PREFIX}.${name}`, this.#labels))

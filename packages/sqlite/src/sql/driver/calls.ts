@@ -26,7 +26,8 @@ export interface SqlGroup {
   close(): Promise<void>
 }
 
-type SqlNode = Pick<Endpoint, 'clock' | 'prng' | 'logger'> & { readonly id: string }
+/** `openTestSql` has only a part of an endpoint. */
+type SqlNode = Endpoint | (Pick<Endpoint, 'clock' | 'prng' | 'logger'> & { readonly id: string })
 
 const CUT_TEXT =
   'an argument has a NUL character, and this runtime reads a text only up to that character; give the value as bytes, or use Node'
