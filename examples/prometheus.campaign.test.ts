@@ -9,4 +9,14 @@ describeInLab('the example service on IPv6, scraped by Prometheus', () => {
     const { steps } = await play(context, 'prometheus.ts', PROMETHEUS)
     expect(steps['start']!.failures).toEqual([])
   })
+
+  // CI keeps the check of the dashboard's metric names in tools/test/metrics.test.ts.
+  test.runIf(canRun('Prometheus', missingPrometheus))(
+    'has data for every query of the dashboard',
+    { timeout: TIMEOUT },
+    async (context) => {
+      const { steps } = await play(context, 'dashboard.ts', PROMETHEUS)
+      expect(steps['queries']!.failures).toEqual([])
+    },
+  )
 })

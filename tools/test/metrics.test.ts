@@ -31,13 +31,19 @@ it('the reference lists the metrics of a real node in full, with their kinds', (
   expect(listed.toSorted()).toEqual(real.toSorted())
 })
 
-it('every metric in the alert rules exists, and counters appear under both of their names', () => {
-  const exposed = [...builtInMetrics].map(([dotted, { kind }]) => {
+const panels = JSON.parse(read('monitoring/dashboard.json')).panels
+
+it.each([
+  ['alert rules', read('monitoring/alerts.yml').split(/^ +- (?:alert|record):/m)],
+  ['dashboard', panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr))],
+])('every metric in the %s exists, and counters appear under both of their names', (_, queries) => {
+  const exposed = [...builtInMetrics].flatMap(([dotted, { kind }]) => {
     const name = dotted.replaceAll('.', '_')
-    return { counter: [name, `${name}_total`], gauge: [name], histogram: [`${name}_bucket`] }[kind]
+    return { counter: [[name, `${name}_total`]], gauge: [[name]], histogram: [[`${name}_bucket`], [`${name}_count`]] }[kind]
   })
-  for (const rule of read('monitoring/alerts.yml').split(/^ +- (?:alert|record):/m)) {
-    const used = new Set(matches(rule, /\b(mosaik_\w+)/g))
+  expect(queries.length).toBeGreaterThan(20)
+  for (const query of queries) {
+    const used = new Set(matches(query, /\b(mosaik_\w+)/g))
     expect(used).toEqual(new Set(exposed.filter((forms) => forms.some((form) => used.has(form))).flat()))
   }
 })

@@ -1,39 +1,22 @@
 /** Lets Prometheus scrape the service over IPv6 with the shipped rules, kills all workers, and waits for the alerts. */
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
-import { appendFileSync, cpSync, writeFileSync } from 'node:fs'
+import { appendFileSync, cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { Cluster, type Pod } from './cluster.ts'
 import { eventually, Load, send } from './load.ts'
-import { createProject, deploy, ROOT } from './project.ts'
+import { createProject, deploy } from './project.ts'
+import { samplesOf, startPrometheus } from './prometheus-server.ts'
 
-const SERVER = '127.0.0.1:9090'
 const CONSUMER = "db.writer((await import('mosaik')).defineTopic('events')).consume('billing', () => {})\n"
 const [directory = '', prometheus = ''] = process.argv.slice(2)
 const cluster = new Cluster(directory, 6)
 const load = new Load(cluster.pick)
 
-function startPrometheus(): void {
-  const jobs = Map.groupBy(cluster.pods, ({ role }) => role)
-  const configuration = {
-    global: { scrape_interval: '1s', evaluation_interval: '1s' },
-    rule_files: [join(ROOT, 'monitoring/alerts.yml')],
-    scrape_configs: Array.from(jobs, ([role, pods]) => ({
-      job_name: role,
-      static_configs: [{ targets: pods.map(({ host }) => `${host}:9090`) }],
-    })),
-  }
-  writeFileSync(join(directory, 'prometheus.yml'), JSON.stringify(configuration))
-  const flags = ['--config.file=prometheus.yml', '--storage.tsdb.path=series', `--web.listen-address=${SERVER}`, '--log.level=warn']
-  spawn(prometheus, flags, { cwd: directory, stdio: ['ignore', 'ignore', 'inherit'] }).unref()
-}
-
 /** Waits until a query has exactly these series, each given as its labels' values and then its own. */
 function shows(query: string, ...expected: string[]): Promise<void> {
   return eventually(async () => {
-    const response = await send('GET', `http://${SERVER}/api/v1/query?query=${encodeURIComponent(query)}`)
-    const { data } = JSON.parse(response) as { data: { result: { metric: object; value: [number, string] }[] } }
-    assert.deepEqual(data.result.map(({ metric, value }) => [...Object.values(metric), value[1]].join(' ')).sort(), expected)
+    const samples = await samplesOf(query)
+    assert.deepEqual(samples.map(({ metric, value }) => [...Object.values(metric), value[1]].join(' ')).sort(), expected)
   })
 }
 
@@ -43,7 +26,7 @@ try {
   cpSync(join(import.meta.dirname, 'backlog.ts'), join(directory, 'test/backlog.ts'))
   appendFileSync(join(directory, 'worker.ts'), CONSUMER)
   await Promise.all((['replica', 'replica', 'replica', 'web', 'worker', 'worker'] as const).map((role) => cluster.start(role, directory)))
-  startPrometheus()
+  startPrometheus(prometheus, cluster, directory)
   await load.during('start', () => load.start())
   await load.stop()
   await eventually(async () => load.checkMails(cluster.log.join('')))
