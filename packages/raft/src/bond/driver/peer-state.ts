@@ -321,7 +321,8 @@ export class PeerState implements BondHost {
     const refusal = { ...admission, reason: { ...admission.reason, detail: fitted(reportedText(detail), admission.cause) } }
     if (!isNew) return refusal
     this.#context.metrics.refusedTickets.add()
-    this.#context.auditRefusal('ticket', this.peerId, group)
+    // A new member may connect before its catalog entry has arrived. Its tickets are then only unknown.
+    if (this.#context.entryOf(this.peerId) !== undefined) this.#context.auditRefusal('ticket', this.peerId, group)
     const { logger } = this.#context
     if (this.#bond?.has(group) !== true) logger.info('peer %s is not admitted to %s by this node: %s', this.peerId, group.title, detail)
     else logger.warn('peer %s is no longer admitted to %s by this node, and needs a valid ticket: %s', this.peerId, group.title, detail)
