@@ -2,6 +2,7 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { crc32 } from 'node:zlib'
 import { CellSum } from './cell-sum.ts'
+import { columnsOfTable } from './columns.ts'
 import { changedPages, PageReader } from '../logic/page-reader.ts'
 import { PageSum } from './page-sum.ts'
 import { withFile } from './files.ts'
@@ -9,11 +10,10 @@ import { pragmaNumber } from './runtime.ts'
 import { addSumsColumn, ownRootOf, storedSums, storeSums, type Sums, type Tables } from './stored-sums.ts'
 import { type Commit, imagesOfCommit } from './write-ahead-log.ts'
 
-/** A rowid counts if it is a column: then the table has a primary key without an index. */
-const TABLES = `SELECT name, rootpage, name IN (SELECT name FROM pragma_table_list WHERE type = 'shadow') AS isShadow,
-  EXISTS (SELECT 1 FROM pragma_table_info(stored.name, 'main') WHERE pk) AND
-    NOT EXISTS (SELECT 1 FROM pragma_index_list(stored.name, 'main') WHERE origin = 'pk') AS countsRowid
-  FROM main.sqlite_schema AS stored WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*' AND name != '_mosaik' ORDER BY name`
+const TABLES = `SELECT name, sql, rootpage, name IN (SELECT name FROM pragma_table_list WHERE type = 'shadow') AS isShadow
+  FROM main.sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT GLOB 'sqlite_*' AND name != '_mosaik' ORDER BY name`
+
+type StoredTable = { readonly name: string; readonly sql: string; readonly rootpage: bigint; readonly isShadow: bigint }
 
 /**
  * After a commit, each changed page is new in the write-ahead log, and old in the main file. A second commit stores the sums that
@@ -128,9 +128,11 @@ function summandsOf(reader: PageReader, { roots, ownRoot }: Tables): { reader: P
 }
 
 function readTables(db: DatabaseSync): Tables {
-  const all = db.prepare(TABLES).all()
+  const all = db.prepare(TABLES).all() as StoredTable[]
+  // A rowid counts if it is a column.
+  const countsRowid = ({ name, sql }: StoredTable): boolean => columnsOfTable(db, 'main', name, sql).rowid !== undefined
   return {
-    roots: all.filter(({ isShadow }) => !isShadow).map(({ rootpage, countsRowid }) => [Number(rootpage), Boolean(countsRowid)]),
+    roots: all.filter(({ isShadow }) => !isShadow).map((table) => [Number(table.rootpage), countsRowid(table)]),
     ownRoot: ownRootOf(db),
     shadows: crc32(JSON.stringify(all.filter(({ isShadow }) => isShadow).map(({ name }) => name))),
   }

@@ -17,7 +17,8 @@ interface StoredTable extends SchemaText {
   readonly name: string
 }
 
-export function hideKeys(db: DatabaseSync, { migratesOldSchemas }: Traits): void {
+/** Like the next two functions, it returns whether it has changed a table, and so reloaded the schema. */
+export function hideKeys(db: DatabaseSync, { migratesOldSchemas }: Traits): boolean {
   const tables = tablesWith(db, 'references').filter(({ sql }) => !migratesOldSchemas || withHiddenKeys(sql) !== sql)
   for (const { sql } of tables) {
     // An imported table may need double quotes, a function or a collation that a new one would be refused for.
@@ -26,12 +27,12 @@ export function hideKeys(db: DatabaseSync, { migratesOldSchemas }: Traits): void
     if (error.message !== compileError(sql)?.message) throw error
     if (!migratesOldSchemas) throw untilUpgrade('0.11', error)
   }
-  rewriteKeys(db, tables, withHiddenKeys, false)
+  return rewriteKeys(db, tables, withHiddenKeys, false)
 }
 
-export const showKeys = (db: DatabaseSync): void => rewriteKeys(db, tablesWith(db, HIDDEN_MARK), withShownKeys, true)
+export const showKeys = (db: DatabaseSync): boolean => rewriteKeys(db, tablesWith(db, HIDDEN_MARK), withShownKeys, true)
 /** Gives back the deferred keys that a restore has made immediate. */
-export const deferKeys = (db: DatabaseSync): void => rewriteKeys(db, tablesWith(db, '/*_mosaik*/'), withDeferredKeys, undefined)
+export const deferKeys = (db: DatabaseSync): boolean => rewriteKeys(db, tablesWith(db, '/*_mosaik*/'), withDeferredKeys, undefined)
 
 const tablesWith = (db: DatabaseSync, word: string): StoredTable[] => db.prepare(TABLES).all(`%${word}%`) as unknown as StoredTable[]
 
@@ -50,17 +51,18 @@ function rewriteKeys(
   tables: readonly StoredTable[],
   change: (sql: string) => string,
   haveKeys: boolean | undefined,
-): void {
-  if (tables.length === 0) return
+): boolean {
+  if (tables.length === 0) return false
   writeSchemaTexts(
     db,
     tables.map(({ rowid, sql }) => ({ rowid, sql: change(sql) })),
   )
-  if (haveKeys === undefined) return
+  if (haveKeys === undefined) return true
   const hasKey = db.prepare(HAS_KEY)
   const wrong = tables.find(({ name }) => (hasKey.get(name) !== undefined) !== haveKeys)
   if (wrong !== undefined)
     throw refused('PRAGMA foreign_keys = OFF', `Mosaik cannot read the keys of the table ${wrong.name}; leave them on`)
+  return true
 }
 
 /** Throws for a write that reads the keys while they are off, if showing them would also run their ON DELETE or ON UPDATE actions. */

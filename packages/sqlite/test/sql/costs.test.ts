@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { ChangeDigest } from '../../src/driver/change-digest.ts'
 import { GuardedConnection } from '../../src/driver/connection.ts'
 import { StatementRunner } from '../../src/driver/statement-runner.ts'
+import { TableTriggers } from '../../src/driver/table-triggers.ts'
 import { TrialCost } from '../../src/sql/logic/trial-cost.ts'
 import { manyRows } from '../support.ts'
 import { codeOf, column, withPods } from './pods.ts'
@@ -51,7 +51,7 @@ it('keeps what it has derived from the schema when a CREATE finds its object', (
     const rests = ['t (v REFERENCES t (v))', 'i ON t (v)', 'w AS SELECT 1', 'g AFTER DELETE ON t BEGIN SELECT 1; END', 'f USING fts5 (v)']
     const creates = objects.map((object, i) => `CREATE ${object} IF NOT EXISTS ${rests[i]}`)
     await sql.batch(creates)
-    const forgotten = callsOf(ChangeDigest, 'unwatch')
+    const forgotten = callsOf(TableTriggers, 'forget')
     await sql.batch(creates)
     await sql.migrate(creates)
     expect(forgotten).toEqual([])
