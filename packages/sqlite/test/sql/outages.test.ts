@@ -8,14 +8,14 @@ import { codeOf, column, withPods } from './pods.ts'
 
 const TABLES = ['orders', 'users', 'items', 'products', 'shops', 'payments']
 const SCHEMA = TABLES.map((name) => `CREATE TABLE ${name} (id INTEGER PRIMARY KEY); INSERT INTO ${name} VALUES (1);`).join('')
-/** SQLite gives the sixth column of one name a random name, which differs between members. */
+/** SQLite gives the sixth column of one name a random name, which differs between members. Only level 7 refuses that. */
 const randomTable = (name) => `CREATE TABLE ${name} AS SELECT * FROM ${TABLES.join(', ')} LIMIT 1`
 
 /** Plays `work` on a group whose members may differ, and then expects them to have one schema and each acknowledged order. */
 async function withDifferences({ replicas = 3, ...options }, work) {
   await withPods(async (rig) => {
     const members = []
-    for (const name of 'abcde'.slice(0, replicas)) members.push(await rig.add(name, { replicas }))
+    for (const name of 'abcde'.slice(0, replicas)) members.push(await rig.add(name, { replicas, groups: { compatibleWith: '0.14' } }))
     for (const { network } of members) await network.ready()
     await members[0].sql.executeMultiple(SCHEMA)
     await rig.wait(15_000)
