@@ -11,14 +11,16 @@ export const MAX_COLUMNS = 990
 const MAX_TERMS = 50
 
 /**
- * Returns the triggers from level 6 on, which give a function the new and the old size of a row. Their body runs only on full volumes.
+ * Returns the triggers from level 6 on, which give a function the new and the old size of a row. Their body runs only on full volumes,
+ * and during `ChangeDigest.tallyRows`.
  * Each argument and each term costs time for every row, so the column that is the `rowid` has a constant size.
  * `idGuard` is evaluated for each inserted row, and is never true.
  */
 export function countingTriggers(columns: readonly string[], rowid: string | undefined, idGuard = '0'): Trigger[] {
   const added = rowSize('new', columns, rowid)
   const removed = rowSize('old', columns, rowid)
-  const count = (call: string): string => `WHEN ${call} BEGIN UPDATE _mosaik_tally SET bytes = bytes + _mosaik_bytes() WHERE rowid = 1; END`
+  const count = (call: string): string =>
+    `WHEN ${call} BEGIN UPDATE _mosaik_tally SET bytes = bytes + _mosaik_bytes(), rows = rows + 1 WHERE rowid = 1; END`
   return [
     ['AFTER INSERT', count(`${idGuard} OR _mosaik_added(${added})`)],
     ['AFTER UPDATE', count(`_mosaik_changed(${added}, ${removed})`)],

@@ -10,11 +10,9 @@ import { withWritableSchema } from './schema-text.ts'
 const USER_SCHEMA = `SELECT name, sql, iif(type = 'table' AND rootpage = 0, 'virtual', type) AS type FROM sqlite_schema
   WHERE name NOT GLOB 'sqlite_*' AND name != '_mosaik' AND name NOT IN (SELECT name FROM pragma_table_list WHERE type = 'shadow')
   ORDER BY name, type`
-const TABLE = `SELECT list.type, sql FROM pragma_table_list(:name) AS list, main.sqlite_schema AS stored
-  WHERE list.schema = 'main' AND stored.type = 'table' AND stored.name = :name AND :name NOT GLOB 'sqlite_*'`
 /** A migration mostly writes the tables that it has just created. */
-const PLAIN_TABLE = `SELECT iif(rootpage = 0, 'virtual', type) AS type, sql FROM main.sqlite_schema
-  WHERE name = :name AND type = 'table' ORDER BY rowid DESC`
+const STORED = "SELECT rootpage, sql FROM main.sqlite_schema WHERE name = ? AND type = 'table' ORDER BY rowid DESC"
+const IS_SHADOW = "SELECT 1 FROM pragma_table_list(?) WHERE schema = 'main' AND type = 'shadow'"
 const OWN = "FROM sqlite_temp_schema WHERE type = 'trigger' AND name GLOB '_mosaik *'"
 const ADD_ROW = "INSERT INTO sqlite_temp_schema (type, name, tbl_name, rootpage, sql) VALUES ('trigger', ?, ?, 0, ?)"
 /** Each `CREATE TRIGGER` scans all others. So from this number of tables on, it is faster to write their rows and reload the schema. */
@@ -26,6 +24,11 @@ export interface SchemaEntry {
   readonly name: string
   readonly sql: string
   readonly type: string
+}
+
+export interface TableEntry {
+  readonly sql: string
+  readonly isVirtual: boolean
 }
 
 interface Definition {
@@ -53,8 +56,9 @@ export class TableTriggers {
   readonly #onlyCounts: () => boolean
   #keepingCounters: ((work: () => void) => void) | undefined
   readonly #statements = new Map<string, StatementSync>()
-  /** The type of each table that is known to have its triggers, or to need none. */
-  readonly #known = new Map<string, { readonly type: unknown; readonly onlyInserts: boolean }>()
+  readonly #stored = new Map<string, TableEntry | undefined>()
+  /** The tables that `watch` has handled since the schema has changed. */
+  readonly #watched = new Map<string, 'inserts' | 'all writes'>()
   /** The ordinary tables that have had their triggers since the last checkpoint, so that no undo can remove those. */
   #settled = new Set<string>()
   #settledSchema: readonly SchemaEntry[] | undefined
@@ -78,18 +82,27 @@ export class TableTriggers {
     return this.#schema
   }
 
+  /** Returns undefined for a view, and for SQLite's own tables. */
+  storedTable(name: string): TableEntry | undefined {
+    return this.#stored.getOrInsertComputed(name, () => {
+      const row = name.startsWith('sqlite_') ? undefined : this.#prepared(STORED).get(name)
+      return row && { sql: row['sql'] as string, isVirtual: Number(row['rootpage']) === 0 }
+    })
+  }
+
   /** Watches one table, and returns whether it is virtual. A statement that `onlyInserts` needs no triggers for other writes. */
   watch(name: string, onlyInserts = false): boolean {
     if (this.#settled.has(name)) return false
-    if (this.isComplete) return this.#known.get(name)?.type === 'virtual'
-    const known = this.#known.get(name)
-    if (known !== undefined && (onlyInserts || !known.onlyInserts)) return known.type === 'virtual'
+    const table = this.storedTable(name)
+    if (table === undefined || table.isVirtual) return table !== undefined
+    const watched = this.#watched.get(name)
+    if (this.isComplete || watched === 'all writes' || (watched === 'inserts' && onlyInserts)) return false
     // Only a name with an underscore can be that of a shadow table, and the pragma compiles all views.
-    const { type, sql } = this.#prepared(name.includes('_') ? TABLE : PLAIN_TABLE).get({ name }) ?? {}
-    const triggers = type === 'table' ? this.#definitionsOf(name, sql as string) : []
+    const isShadow = name.includes('_') && this.#prepared(IS_SHADOW).get(name) !== undefined
+    const triggers = isShadow ? [] : this.#definitionsOf(name, table.sql)
     this.#create(triggers.filter(({ event }) => !onlyInserts || event.endsWith(' INSERT')))
-    this.#known.set(name, { type, onlyInserts })
-    return type === 'virtual'
+    this.#watched.set(name, onlyInserts ? 'inserts' : 'all writes')
+    return false
   }
 
   /** Watches all tables within a command. */
@@ -114,7 +127,6 @@ export class TableTriggers {
     // Each table has a trigger for this event, which only comes together with all others.
     const others = this.schema.filter((entry) => isOrdinary(entry) && !existing.has(triggerName('AFTER DELETE', entry.name)))
     create(others.map(({ name, sql }) => this.#definitionsOf(name, sql).filter((trigger) => !existing.has(trigger.name))))
-    for (const { name, type } of this.schema) if (type !== 'trigger') this.#known.set(name, { type, onlyInserts: false })
     this.isComplete = true
   }
 
@@ -150,7 +162,8 @@ export class TableTriggers {
   forget(): void {
     this.isComplete = false
     this.isChanged = true
-    this.#known.clear()
+    this.#stored.clear()
+    this.#watched.clear()
     this.#schema = undefined
   }
 

@@ -134,7 +134,7 @@ it('commits what a transaction has shown', () =>
     const tx = await sql.transaction()
     await tx.executeMultiple(`CREATE TEMP TABLE scratch AS SELECT hex(randomblob(4)) || datetime('subsec'); SELECT random(), date('now', 'localtime');
     INSERT INTO t SELECT * FROM scratch; SAVEPOINT a; INSERT INTO t VALUES (2); ROLLBACK TO a`)
-    expect(await codeOf(tx.execute('INSERT OR FAIL INTO t VALUES (5), (5)'))).toBe('SQLITE_CONSTRAINT')
+    expect(await codeOf(tx.execute('INSERT OR FAIL INTO t VALUES (5), (5)'))).toBe('SQLITE_ERROR')
     expect(await codeOf(tx.execute('INSERT INTO t VALUES (?)', [new Uint8Array(2 ** 24)]))).toBe('SQLITE_TOOBIG')
     expect(await column(sql, 'SELECT v FROM t')).toEqual([])
     const [, shown] = await Promise.all([

@@ -1,9 +1,11 @@
 import { fileLog } from '@mosaik/node'
 import { describe, expect, it, vi } from 'vitest'
 import { GuardedConnection } from '../../src/driver/connection.ts'
+import { sqlHandler } from '../../src/http/index.ts'
 import { SqlMember } from '../../src/sql/driver/machine.ts'
 import { addedFiles } from '../../src/sql/logic/growth.ts'
 import { needsRehearsal } from '../../src/sql/logic/runaways.ts'
+import { batch, chain, streamOn, token } from '../http/support.ts'
 import { manyRows } from '../support.ts'
 import { codeOf, column, withPods } from './pods.ts'
 
@@ -102,6 +104,35 @@ it('refuses a write whose checkpoint would not fit, until the volumes have grown
     await wait(12_000)
     await sql.execute(WIDE_INDEX)
     expect(await indexes(sql)).toContain('i')
+  }),
+)
+
+it.each([
+  ['an index', [], 'CREATE INDEX i ON t (v || zeroblob(9000))'],
+  ['the second of two indexes', ['CREATE INDEX first ON t (v || v)'], 'CREATE INDEX i ON t (v || v)'],
+  ['rows for a new index', ['CREATE TABLE u (v)', 'CREATE INDEX first ON u (v || zeroblob(2e6))'], 'INSERT INTO u VALUES (1), (2), (3)'],
+  ['a copy', [], 'CREATE TABLE u AS SELECT zeroblob(6e6)'],
+])('a transaction loses only the statement with which it outgrows the volumes: %s', { tags: ['slow'] }, (_, earlier, statement) =>
+  onVolume(10 * MIB, async ({ a, x }) => {
+    using tx = await x.sql.transaction()
+    await tx.batch(["INSERT INTO t VALUES ('kept')", ...earlier])
+    await expect(tx.execute(statement)).rejects.toMatchObject({ code: 'SQLITE_FULL', message: expect.stringContaining('to the file') })
+    await tx.commit()
+    expect(await indexes(a.sql)).toEqual(earlier.length > 0 ? ['first'] : [])
+    expect(await column(a.sql, "SELECT count(*) FROM t WHERE v = 'kept'")).toEqual([1])
+  }),
+)
+
+it('refuses such a transaction over HTTP too, step by step or in one request', { tags: ['slow'] }, () =>
+  onVolume(10 * MIB, async ({ x }) => {
+    const handler = sqlHandler(x.sql, { token })
+    const steps = ['BEGIN', 'CREATE INDEX first ON t (v || v)', 'CREATE INDEX i ON t (v || v)']
+    expect(await streamOn(handler).send(...steps, 'ROLLBACK')).toEqual(['ok', 'ok', 'SQLITE_FULL', 'ok'])
+    for (const start of [[], ['PRAGMA foreign_keys = OFF']]) {
+      const [outcomes] = await streamOn(handler).send(batch(chain(...start, ...steps, 'COMMIT')), { type: 'close' })
+      expect(outcomes).toContain('SQLITE_FULL')
+    }
+    expect(await indexes(x.sql)).toEqual([])
   }),
 )
 

@@ -1,14 +1,18 @@
 /** Applies the commands of `openSql`. Those that only change the queue leave the database, and so an open trial, alone. */
 import { hash } from 'node:crypto'
 import type { ApplyContext } from '@mosaik/raft'
+import type { CommandScope } from '../../driver/command-scope.ts'
 import type { GuardedConnection } from '../../driver/connection.ts'
+import { UntriedWrite } from '../../driver/hidden-runaways.ts'
 import { failureOf, RESULT_CODES } from '../logic/errors.ts'
 import { isLarge } from '../logic/reply-size.ts'
+import { isUntried } from '../logic/untried-writes.ts'
 import { fingerprintOf } from './statements.ts'
 import type { Writers } from '../logic/writers.ts'
-import type { Outcome, RestoreCommand, SqlCommand, SqlReply, WriteCommand } from '../wire/messages.ts'
+import type { Outcome, RestoreCommand, SqlCommand, SqlReply, Statement, WriteCommand } from '../wire/messages.ts'
 import { runMigration } from './migration.ts'
 import { runEach, runOne } from './run.ts'
+import { isKeyStep } from './translation.ts'
 
 const UNDO = new Error('the command is undone')
 const OVERTAKEN = 'another migration has run since this client has read the database; run the migrator again'
@@ -46,7 +50,7 @@ function applyWrite({ connection, writers }: SqlState, command: WriteCommand, co
   const { type, writer, statements, since } = command
   writers.leave(writer)
   if (type !== 'migrate') {
-    return atomically(connection, context, () => {
+    return atomically(connection, command, context, () => {
       if (type !== 'script') connection.markAsTransaction()
       const outcome = runEach(statements, (one, tally) => runOne(connection, one, type === 'write' ? tally : undefined))
       if (type !== 'write' || outcome.failure !== undefined) return { ...outcome, results: [] }
@@ -58,22 +62,35 @@ function applyWrite({ connection, writers }: SqlState, command: WriteCommand, co
   const same = others.find((other) => other.fingerprint === fingerprint)
   if (same !== undefined) return { results: [], migratedAt: same.index }
   if (others.length > 0) return { results: [], failure: { code: RESULT_CODES.BUSY, message: OVERTAKEN, statement: null } }
-  const outcome = atomically(connection, context, () => runMigration(connection, statements))
+  const outcome = atomically(connection, command, context, () => runMigration(connection, statements))
+  if (outcome === 'untried') return outcome
   if (outcome.failure !== undefined) return { ...outcome, results: [] }
   writers.addMigration({ index: context.index, fingerprint })
   return { results: isLarge(outcome) ? [] : outcome.results, migratedAt: context.index }
 }
 
+/** Whether plain SQLite would commit what a failed statement has kept. A failed batch or migration is rolled back there too. */
+function wouldKeepRows({ type, statements }: WriteCommand): boolean {
+  if (type !== 'write') return type === 'script'
+  // A client whose foreign keys are off puts that pragma first.
+  return statements.length === 1 || (statements.length === 2 && isKeyStep(statements[0] as Statement))
+}
+
 /** Undoes `work` if its reply is a failure or `large`, or if the end of the command fails. */
 function atomically<Reply extends Outcome | 'large'>(
   connection: GuardedConnection,
+  command: WriteCommand,
   context: ApplyContext,
   work: () => Reply,
-): Reply | Outcome {
+): Reply | Outcome | 'untried' {
   let reply: Reply | undefined
   const error = connection.write(() => {
+    const scope = connection.statements.scope as CommandScope
+    scope.isUntried = scope.traits.stopsUntriedWrites && isUntried(command.statements)
+    scope.undoesFailures = scope.traits.refusesKeptRows && wouldKeepRows(command)
     const given: Outcome | 'large' = (reply = work())
     return given === 'large' || given.failure !== undefined ? UNDO : undefined
   }, context)
+  if (error instanceof UntriedWrite) return 'untried'
   return error === undefined || error === UNDO ? (reply as Reply) : { results: [], failure: failureOf(error, null) }
 }

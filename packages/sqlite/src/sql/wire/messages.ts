@@ -61,17 +61,18 @@ export type SqlCommand =
   | Message<'evict', { writer: Writer; beats: number }>
 /** Builds a command. A writer that has lost its place sends the command again under a new name. */
 export type CommandOf = (writer: Writer) => SqlCommand
-export type SqlReply = Outcome | 'done' | 'queued' | 'crowded' | 'lost' | 'large' | 'early' | 'busy'
+export type SqlReply = Outcome | 'done' | 'queued' | 'crowded' | 'lost' | 'large' | 'untried' | 'early' | 'busy'
 
 /** `after` is the seed of the transaction's last write. `earlier` has all its writes, unless the member may still have them. */
 export type TrialQuery = Message<
   'try' | 'describe',
   { writer: Writer; statements: readonly Statement[]; after: string; earlier: readonly Statement[] | null }
 >
+export type ProbeQuery = Message<'probe' | 'examine', { command: WriteCommand }>
 export type SqlQuery =
   | TrialQuery
   | Message<'read' | 'compile' | 'rehearse', { statements: readonly Statement[] }>
-  | Message<'probe', { command: WriteCommand }>
+  | ProbeQuery
   | Message<'wait' | 'stalled', { writer: Writer }>
   | Message<'places', { peer: string }>
 
@@ -89,6 +90,8 @@ export interface SqlAnswers {
   compile: Outcome | 'resend'
   rehearse: Rehearsed | 'resend'
   probe: Finding | 'passed' | 'resend'
+  /** A probe that the member never skips, after the reply `untried`. */
+  examine: Finding | 'passed' | 'resend'
   /** `ready` has the numbers of the client's writers that may now write. `stalled` is as below. */
   wait: { readonly ready: readonly number[]; readonly head: Progress; readonly stalled?: number } | 'lost'
   /** The number up to which the client's writers have met a second stall, or 0. */

@@ -79,7 +79,7 @@ const QUERY = oneOf({
   'try describe': { ...WRITE, after: NAME, earlier: orNull(listOf(STATEMENT)) },
   'read compile rehearse': { statements: listOf(STATEMENT) },
   'wait stalled': { writer: WRITER },
-  probe: { command: oneOf(PROBED) },
+  'probe examine': { command: oneOf(PROBED) },
   places: { peer: NAME },
 })
 const RESULTS = listOf(tupleOf({ columns: ANY, types: ANY, rows: ANY, changes: ANY, rowid: ANY }))
