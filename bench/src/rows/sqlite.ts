@@ -119,7 +119,7 @@ const inserts: Section = {
 const costs: Section = {
   title: 'CPU time',
   rows: [
-    { name: '200 migrations, CPU time ÷ plain `node:sqlite`', ours: 'migrations', peer: 'plain migrations', unit: 'ms', goal: 20 },
+    { name: '200 migrations, CPU time ÷ plain `node:sqlite`', ours: 'migrations', peer: 'plain migrations', unit: 'ms', goal: 8 },
     {
       name: 'the same for two reports with `date()`, in a schema with default times',
       ours: 'report',

@@ -138,5 +138,10 @@ async function schemas(sheet: Sheet, rig: Rig, n: number): Promise<void> {
   await statements('CREATE TABLE IF NOT EXISTS of an old table, then an insert', 20, (i) =>
     orInsert(i, 'CREATE TABLE IF NOT EXISTS t_0 (id)'),
   )
-  await statements('a new table, then an insert (scans)', 10, (i) => orInsert(i, `CREATE TABLE new_${i} (id)`))
+  await statements('a new table, then an insert', 10, (i) => orInsert(i, `CREATE TABLE new_${i} (id)`))
+  await statements('a new index, then an insert', 10, (i) => orInsert(i, `CREATE INDEX by_name_${i} ON t_2 (name)`))
+  const withTemporary = 'CREATE TEMP TABLE ids AS SELECT id FROM t_1; DELETE FROM t_1 WHERE id IN ids; DROP TABLE ids'
+  const nativeTemporary: Baseline = [NATIVE, () => times(10, () => plain.exec(withTemporary))]
+  await sheet.once('a script with a temporary table', 10, () => inTurn(10, () => sql.executeMultiple(withTemporary)), nativeTemporary)
+  await statements('a new column, then an insert (scans)', 10, (i) => orInsert(i, `ALTER TABLE t_3 ADD c_${i}`))
 }
