@@ -8,7 +8,7 @@
  *
  * @module
  */
-export { askCopy, askOpened, type CopiedCollection, type DatabaseCopy } from '../database/asking.ts'
+export { askCopy, askOpened, type CopiedCollection, type DatabaseCopy, splitDatabase } from '../database/asking.ts'
 export { holdDatabase, storedCollection } from '../database/database.ts'
 export { databaseKeyOf } from '../database/options.ts'
 export {
@@ -30,6 +30,7 @@ export { type JobStaging, type OutboxBacklog, type StagedJob, STAGING } from '..
 export { decodeKey, encodeKey } from '../logic/keys/key-text.ts'
 export { concatItems, isSectionItem, type PackedItems, type StoredItem, unpackItems } from '../machine/packed-items.ts'
 export type { CollectionKind } from '../machine/types.ts'
+export { commandNamer, type NamedCommand, replayMachine } from './replay.ts'
 export { type EntryKind, formatOf, packEntries, splitSnapshot, type WholeKind } from './items.ts'
 export type { DisplacedSummary, DisplacedText } from '../host/displaced-values.ts'
 export type { CollectionDescription } from '../types/collections.ts'

@@ -168,6 +168,7 @@ const COUNTERS = {
   'groups.tickets.refused': 'Peers that a group rejected because they had no valid ticket. A peer counts again when the reason changes.',
   'groups.store.failures': "Disk errors after which a group's store had to be reopened.",
   'groups.calls.failed': 'Failed commands and queries, by error code.',
+  'groups.history.reads': 'Times that this member confirmed to `mosaik backup --follow` that its copy of the group is current.',
   'groups.raft.elections': 'Elections in which this member was a candidate.',
   'groups.raft.leader.changes': 'Changes of the known leader.',
   'groups.raft.lineages': 'Lineages that this member bootstrapped or joined.',

@@ -20,7 +20,7 @@ export const DECLARE_PROTOCOL = '/mosaik/declare/1.0'
 export const MAX_QUESTION_BYTES: number = 16 * 1024 * 1024
 export const STEER_ACTIONS = ['transfer', 'recover', 'upgrade'] as const
 /** A client proves its key with `use`, the caller of a procedure with `call`, and their replica with `serve`. */
-const READ_ACTIONS = ['read', 'read-stale', 'use', 'call', 'serve'] as const
+const READ_ACTIONS = ['read', 'read-stale', 'read-log', 'read-base', 'use', 'call', 'serve'] as const
 
 /** Close reason for a leadership transfer whose target is an observer. */
 export const CannotLead: CloseReason = Object.freeze({ code: 30_422, name: 'CannotLead' })

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type * as Machine from '../sql/driver/machine.ts'
 import type * as Restoring from '../sql/restore.ts'
 
 export { hasChecksum } from '../driver/backup-checksum.ts'
@@ -13,9 +14,15 @@ export { QUERY } from '../logic/traits.ts'
 export { exceedsCall } from '../sql/logic/call-size.ts'
 export { messageFor } from '../sql/logic/explanations.ts'
 export { SQL_MACHINE_NAME } from '../sql/machine-name.ts'
+export { decodeCommand } from '../sql/wire/tuples.ts'
 export type { SqlRestore } from '../sql/restore.ts'
 
 /** Loads the functions of a restore. Unlike the rest of this module, they need `node:sqlite`. */
 export function loadRestoring(): Promise<typeof Restoring> {
   return import('../sql/restore.ts')
+}
+
+/** Loads the state machine of `openSql`, for a replay. It needs `node:sqlite` too. */
+export function loadSqlMachine(): Promise<typeof Machine> {
+  return import('../sql/driver/machine.ts')
 }
