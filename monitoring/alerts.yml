@@ -307,6 +307,21 @@ groups:
           summary: The outbox of {{ $labels.name }} has rows that do not fit the queue.
           description: Read the column `error` of the outbox's table, then correct or delete those rows.
 
+      # One replica at a time confirms the copy of `mosaik backup --follow`, so this fires once for all replicas of a deployment.
+      - record: mosaik:group:history_reads
+        expr: mosaik_groups_history_reads_total or mosaik_groups_history_reads
+      - alert: MosaikBackupStopped
+        expr: |
+          (
+            group by (cluster, env, namespace, job, network, group) (last_over_time(mosaik:group:history_reads[7d]))
+            unless on (cluster, env, namespace, network, group) increase(mosaik:group:history_reads[3m]) > 0
+          ) * on (network, group) group_left (name) mosaik:group:name
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.name }} is no longer saved by mosaik backup --follow.'
+          description: Check that the archiver runs and has free space. Its log says why it cannot save a group. If you have stopped it for good, silence this alert.
+
       - alert: MosaikStreamDropsItems
         expr: |
           (

@@ -86,6 +86,7 @@ const CASES: Readonly<Record<string, Case>> = {
     harmless: '0x20 1 1 0x90',
     name: 'mails',
   },
+  MosaikBackupStopped: ofGroup('mosaik_groups_history_reads*', '60+60x45 stale', '60+60x20 1260x3 stale _ 60+60x90'),
   MosaikStreamDropsItems: steady(`mosaik_streams_producer_items_dropped*{${NETWORK},stream="s"}`, 'orders'),
   MosaikStreamSkipsItems: steady(`mosaik_streams_consumer_items_invalid*{${NETWORK},stream="s"}`, 'orders'),
   MosaikConnectionsRefused: steady(`mosaik_network_connections_refused*{${NETWORK},reason="secret"}`, 'shop'),

@@ -4,6 +4,8 @@ import { generateJwtKey, issueJwt } from '@mosaik/core/jwt'
 import { defineMap, defineStream, defineTopic, defineWorkQueue, groupKey } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
+import { VISITOR } from '../../apps/mosaik/src/monitor/index.ts'
+import { startArchiver } from '../../apps/mosaik/test/history/simulated.ts'
 import { openOutbox } from '../../packages/adapters/src/outbox.ts'
 import { networkMetrics, publishNetworkName } from '../../packages/libp2p/src/metrics.ts'
 import { type Deployment, type DeploymentOptions, inDeployment } from '../../packages/node/test/deployment.ts'
@@ -253,6 +255,17 @@ const INCIDENTS: Readonly<Record<string, Incident>> = {
       const receipts = await openOutbox(sql, web.db, defineWorkQueue('receipts', { data: z.number() }, { capacity: 1 }))
       await sql.batch([`INSERT INTO mosaik_jobs (queue, data) VALUES ('receipts', '"text"')`, receipts.toAdd(1), receipts.toAdd(2)])
       await scrape(21)
+    },
+  },
+  'the volume of the continuous backup fills': {
+    fires: ['BackupStopped replica shop'],
+    async play(shop, scrape) {
+      const { world, replicas } = shop
+      const network = await world.node('shop', { bootstrap: replicas[0].endpoint.addresses, discovery: { tags: [VISITOR] } })
+      const archiver = startArchiver(network, world.disk('backups').mount())
+      await scrape(3, () => shop.order())
+      world.disk('backups').shape({ size: 0 })
+      await Promise.all([scrape(10), expect(archiver.done).rejects.toThrow('cannot be written')])
     },
   },
 }

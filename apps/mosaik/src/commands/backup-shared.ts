@@ -3,6 +3,7 @@ import { Option, type Run } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/node'
 import { type SavedCollection, type SavedFile, type SavedGroup, savedSize } from '../data/backup/file.ts'
 import { type CollectionFilter, collectionTitle } from '../data/backup/selection.ts'
+import { invalidOption } from '../errors.ts'
 import { createScreen, progressLine } from '../terminal/screen.ts'
 import { formatBytes, formatCount, plural } from '../terminal/units.ts'
 
@@ -21,12 +22,23 @@ export type Saved = SavedCollection | SavedGroup | SavedFile
 const repeatable = (flags: string, description: string): Option =>
   new Option(flags, `${description}, repeatable`).argParser((word, all: readonly string[]) => [...all, word]).default([], 'none')
 
-export const sharedFlags = (): readonly Option[] => [
+export const filterFlags = (): readonly Option[] => [
   repeatable('--only <name>', 'include only this collection, database or group'),
   repeatable('--exclude <name>', 'skip this collection, database or group'),
+]
+
+export const sharedFlags = (): readonly Option[] => [
+  ...filterFlags(),
   repeatable('--collection-secret <text>', 'a secret that collections are defined with'),
   repeatable('--group-secret <text>', 'the key of SQLite or another group: a text that members pass to groupKey()'),
 ]
+
+export function checkBinaryOutput(file: string, output: Run['output']): void {
+  if (file === '-' && (output.isJson || process.stdout.isTTY))
+    throw invalidOption(
+      'the file name "-" writes binary data to the standard output; redirect the output to a file or pipe, and leave out --json',
+    )
+}
 
 /**
  * Runs `work`, and rejects with `ERR_INTERRUPTED` if a signal such as SIGINT stops it. Without this error the command

@@ -5,13 +5,22 @@ import { readEarlier } from '../data/backup/absent.ts'
 import { saveCollections, type SaveOptions } from '../data/backup/save.ts'
 import { collectionTitle } from '../data/backup/selection.ts'
 import { listed, writeBackup } from '../data/backup/write.ts'
-import { invalidOption } from '../errors.ts'
 import { CONFLICT_STEPS } from '../monitor/advice.ts'
 import { sanitize } from '../terminal/text.ts'
 import { formatCount } from '../terminal/units.ts'
-import { countOf, createProgress, factsOf, failIfStopped, type Saved, type SharedFlags, sharedFlags } from './backup-shared.ts'
+import {
+  checkBinaryOutput,
+  countOf,
+  createProgress,
+  factsOf,
+  failIfStopped,
+  type Saved,
+  type SharedFlags,
+  sharedFlags,
+} from './backup-shared.ts'
+import { checkFollowFlags, follow, type FollowFlags, followFlags } from './follow.ts'
 
-type BackupFlags = SharedFlags & { readonly stale?: boolean }
+type BackupFlags = SharedFlags & FollowFlags & { readonly stale?: boolean }
 
 const CHECK_SIDES = `Another side may have the current data, so keep your earlier backups, and follow ${CONFLICT_STEPS}`
 const STALE = '%s was copied from the replica on %s without confirmation by a majority, and may lack acknowledged writes'
@@ -21,16 +30,17 @@ export const backup: ProgramCommand<BackupFlags> = {
   description: 'Saves every collection, database and group, SQLite included, to one file. Fails if one of them cannot be saved.',
   json: 'values',
   operands: [new Argument('<file>', 'file to write; - for the standard output')],
-  flags: [...sharedFlags(), new Option('--stale', 'if a collection has no majority, save the best remaining copy')],
-  main: (run) => failIfStopped(run, 'the backup was stopped, and no file was replaced', () => save(run)),
+  flags: [...sharedFlags(), new Option('--stale', 'if a collection has no majority, save the best remaining copy'), ...followFlags()],
+  main: async (run) => {
+    checkFollowFlags(run.options)
+    if (run.options.follow === true) await follow(run)
+    else await failIfStopped(run, 'the backup was stopped, and no file was replaced', () => save(run))
+  },
 }
 
 async function save(run: Run<BackupFlags>): Promise<void> {
   const { options, output, signal, logger } = run
-  if (options.file === '-' && (output.isJson || process.stdout.isTTY))
-    throw invalidOption(
-      'the file name "-" writes binary data to the standard output; redirect the output to a file or pipe, and leave out --json',
-    )
+  checkBinaryOutput(options.file, output)
   const earlier = await readEarlier(options.file, run)
   using client = await connectToNetwork(run, 'acting')
   using progress = createProgress(run)

@@ -9,6 +9,7 @@ import { context } from './context.ts'
 import { dht } from './dht.ts'
 import { doctor } from './doctor.ts'
 import { group } from './group.ts'
+import { history } from './history.ts'
 import { jobs } from './jobs.ts'
 import { locks } from './locks.ts'
 import { ls } from './ls.ts'
@@ -60,5 +61,5 @@ const withSharedFlags = (command: ProgramCommand<never>): ProgramCommand => ({
 export const program: Extract<Program, { readonly commands: unknown }> = {
   name: 'mosaik',
   description: 'Inspects and operates a running network.',
-  commands: [...networkCommands.map(withSharedFlags), context as ProgramCommand],
+  commands: [...networkCommands.map(withSharedFlags), history as ProgramCommand, context as ProgramCommand],
 }

@@ -8,11 +8,11 @@ import { MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import { sanitize } from '../../terminal/text.ts'
 import { writeOutput } from '../files/output.ts'
-import { encodeBackup, type Failure, framedBackup, type SavedFile } from './file.ts'
-import { copyGroup, type FileSink, type GroupOptions, type OwnGroup } from './groups.ts'
+import { type Backup, encodeBackup, type Failure, framedBackup, type SavedFile } from './file.ts'
+import { copyGroup, type FileSink, type GroupOptions } from './groups.ts'
 import { RECORD, RecordWriter } from './records.ts'
 import type { CopiedBackup } from './save.ts'
-import { missingEntry } from './selection.ts'
+import { type Candidate, collectionTitle, missingEntry } from './selection.ts'
 
 /** A database of gigabytes would take minutes at the default level. */
 const FAST_GZIP = { level: constants.Z_BEST_SPEED, chunkSize: 2 ** 18 }
@@ -38,28 +38,77 @@ export interface WrittenBackup {
  * `<file>.incomplete` or `<file>.conflict` instead. Rejects with `ERR_NOT_FOUND` if nothing could be saved.
  */
 export function writeBackup(client: NetworkClient, backup: CopiedBackup, options: WriteOptions): Promise<WrittenBackup> {
-  return new BackupWriter(client, backup, options).write()
+  const onDisk = (backup.onDisk ?? []).map((group): StateOnDisk => {
+    const copy = async (save: FileSink): Promise<SavedFile | Failure> => {
+      try {
+        const { saved, source } = await copyGroup(client, group, options, save)
+        const { entries: bytes, items: _, ...facts } = saved
+        const file = { ...facts, bytes }
+        options.onStreamed(file, saved.isStale ? source.name : undefined)
+        return file
+      } catch (error) {
+        options.signal.throwIfAborted()
+        return missingEntry(group, (error as Error).message)
+      }
+    }
+    return { group, isInConflict: group.state.conflict !== undefined, copy }
+  })
+  return new BackupWriter(backup, onDisk, options).write()
 }
 
+/** A state on disk that this process has, as after a replay. */
+export interface UnwrittenFile extends Omit<SavedFile, 'bytes'> {
+  readonly bytes: Iterable<Uint8Array>
+}
+
+/** Like `writeBackup`, for states that need no network. */
+export function writeStates(
+  backup: Backup,
+  files: readonly UnwrittenFile[],
+  options: Pick<WriteOptions, 'file' | 'signal'> & { readonly onProgress: (title: string, bytes: number) => void },
+): Promise<WrittenBackup> {
+  const onDisk = files.map((file): StateOnDisk => {
+    let bytes = 0
+    async function* counted(): AsyncGenerator<Uint8Array> {
+      for (const piece of file.bytes) {
+        bytes += piece.length
+        options.onProgress(collectionTitle(file), bytes)
+        yield Buffer.from(piece) // the state machine may reuse its buffer
+      }
+    }
+    return { group: file, isInConflict: false, copy: (save) => save(counted()).then(() => ({ ...file, bytes })) }
+  })
+  return new BackupWriter(backup, onDisk, { ...options, isInConflict: false }).write()
+}
+
+interface StateOnDisk {
+  readonly group: Candidate
+  readonly isInConflict: boolean
+  /** Passes its file to `save`, or says why it is missing. */
+  copy(save: FileSink): Promise<SavedFile | Failure>
+}
+
+type Destination = Pick<WriteOptions, 'file' | 'signal' | 'isInConflict'>
+
 class BackupWriter {
-  readonly #client: NetworkClient
-  readonly #backup: CopiedBackup
-  readonly #options: WriteOptions
+  readonly #backup: Backup
+  readonly #onDisk: readonly StateOnDisk[]
+  readonly #options: Destination
   readonly #files: SavedFile[] = []
   readonly #missing: Failure[]
   #isInConflict: boolean
   #where = ''
 
-  constructor(client: NetworkClient, backup: CopiedBackup, options: WriteOptions) {
-    this.#client = client
+  constructor(backup: Backup, onDisk: readonly StateOnDisk[], options: Destination) {
     this.#backup = backup
+    this.#onDisk = onDisk
     this.#options = options
     this.#missing = [...backup.missing]
     this.#isInConflict = options.isInConflict
   }
 
   async write(): Promise<WrittenBackup> {
-    const [first, ...others] = this.#backup.onDisk ?? []
+    const [first, ...others] = this.#onDisk
     if (first === undefined) {
       this.#assertSaved()
       await this.#output(encodeBackup(this.#backup))
@@ -79,11 +128,11 @@ class BackupWriter {
     throw new MosaikError('ERR_NOT_FOUND', `no backup was written: ${why}`)
   }
 
-  async #writePlain(group: OwnGroup): Promise<void> {
+  async #writePlain(state: StateOnDisk): Promise<void> {
     const isStream = await writesDirectly(this.#options.file)
     let hasBegun = false
-    this.#isInConflict = group.state.conflict !== undefined
-    await this.#copy(group, (bytes) => {
+    this.#isInConflict = state.isInConflict
+    await this.#copy(state, (bytes) => {
       // A pipe cannot take back the part that another member has sent.
       if (hasBegun && isStream) throw new MosaikError('ERR_INTERRUPTED', 'the copy has broken off; repeat the backup')
       hasBegun = true
@@ -92,7 +141,7 @@ class BackupWriter {
     this.#assertSaved()
   }
 
-  async #writeRecords(groups: readonly OwnGroup[]): Promise<void> {
+  async #writeRecords(groups: readonly StateOnDisk[]): Promise<void> {
     const records = new RecordWriter()
     const compressed = pipeline(Readable.from(records.bytes, { objectMode: false }), createGzip(FAST_GZIP), () => {})
     // The output reports the errors of both streams, and its own failure ends the records.
@@ -100,10 +149,10 @@ class BackupWriter {
     await this.#output(compressed).finally(() => compressed.destroy())
   }
 
-  async #fill(records: RecordWriter, groups: readonly OwnGroup[]): Promise<void> {
+  async #fill(records: RecordWriter, groups: readonly StateOnDisk[]): Promise<void> {
     await records.begin(framedBackup(this.#backup))
     for (const own of groups) {
-      const { name, kind, group } = own
+      const { name, kind, group } = own.group
       const saved = await this.#copy(own, async (bytes) => {
         await records.addJson(RECORD.begin, { name, kind, group })
         for await (const part of bytes) await records.add(RECORD.part, [part])
@@ -115,20 +164,15 @@ class BackupWriter {
   }
 
   /** Returns undefined for a group that is missing. */
-  async #copy(group: OwnGroup, save: FileSink): Promise<SavedFile | undefined> {
-    try {
-      const { saved, source } = await copyGroup(this.#client, group, this.#options, save)
-      const { entries: bytes, items: _, ...facts } = saved
-      const file = { ...facts, bytes }
-      this.#files.push(file)
-      this.#isInConflict ||= group.state.conflict !== undefined
-      this.#options.onStreamed(file, saved.isStale ? source.name : undefined)
-      return file
-    } catch (error) {
-      this.#options.signal.throwIfAborted()
-      this.#missing.push(missingEntry(group, (error as Error).message))
+  async #copy(state: StateOnDisk, save: FileSink): Promise<SavedFile | undefined> {
+    const result = await state.copy(save)
+    if ('reason' in result) {
+      this.#missing.push(result)
       return undefined
     }
+    this.#files.push(result)
+    this.#isInConflict ||= state.isInConflict
+    return result
   }
 
   async #output(bytes: AsyncIterable<Uint8Array>): Promise<void> {

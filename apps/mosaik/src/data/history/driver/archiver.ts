@@ -1,0 +1,219 @@
+/** Keeps a history current. The archiver is no member of any group: it reads each group's log from one of its members. */
+import { type GroupId, shortId, sleep } from '@mosaik/core'
+import { MosaikError } from '@mosaik/node'
+import { type NetworkClient, refreshMembers } from '../../../connect.ts'
+import type { Overview } from '../../../monitor/index.ts'
+import { sanitize } from '../../../terminal/text.ts'
+import { collectionTitle } from '../../backup/selection.ts'
+import { retryEarlyTicket } from '../../collections/tickets.ts'
+import { selectedIn } from '../logic/moments.ts'
+import type { GroupRound, Round } from '../wire/rounds.ts'
+import { pathIn, type Place, writing } from './files.ts'
+import { type FindOptions, GroupFinder } from './find-groups.ts'
+import { FIRST_COPY, FollowedGroup, type Following } from './followed-group.ts'
+import { isRefusal } from './group-access.ts'
+import { LogWriter, type StampedRound } from './log-files.ts'
+
+/** Time from the start of one round to that of the next, and the shortest pause between them, ms. */
+const ROUND = { ms: 1_000, pauseMs: 10 }
+/** Times after a round's start until which it waits for the groups in memory, and for those on disk, ms. So a lost group delays no other for long. */
+const WAIT_MS = { memory: 2_000, disk: 3_500 }
+/** Time between two polls of the nodes' reports, ms. A new group in the catalog causes one at once. */
+const REFRESH_MS = 10_000
+
+export interface ArchiverOptions extends Place, FindOptions {
+  /** How far back the history reaches, ms. */
+  readonly keep: number
+  /** Longest time between two bases of a group, ms. */
+  readonly baseEvery: number
+  readonly signal: AbortSignal
+  /** Called when a group has begun to be saved, or is saved again. */
+  readonly onSaved?: (title: string) => void
+  /** Called when a round is durable. */
+  readonly onRound?: (round: Round) => void
+}
+
+/**
+ * Runs until the signal aborts. Rejects with `ERR_STORAGE` if the directory cannot be written. At the start, it also rejects if
+ * the members of a group refuse the key or the ticket, or run an earlier release.
+ */
+export async function runArchiver(client: NetworkClient, options: ArchiverOptions): Promise<void> {
+  const { disk, directory } = options
+  await writing(options, () => disk.makeDirectory(directory))
+  await using held = new AsyncDisposableStack()
+  held.adopt(await disk.lock(pathIn(options, 'lock')), (lock) => lock.unlock())
+  await held.use(new Archiver(client, options)).run()
+}
+
+class Archiver implements AsyncDisposable {
+  readonly #client: NetworkClient
+  readonly #options: ArchiverOptions
+  readonly #following: Following
+  readonly #finder: GroupFinder
+  readonly #writer: LogWriter
+  readonly #ending = new AbortController()
+  readonly #signal: AbortSignal
+  readonly #groups = new Map<GroupId, FollowedGroup>()
+  /** The last copy of a state in memory, and of one on disk. */
+  readonly #lastCopies = new Map<boolean, Promise<unknown>>()
+  /** What has last been logged about each group. */
+  readonly #reported = new Map<GroupId, string | undefined>()
+  /** The groups that the catalog had before the last poll. */
+  #announced = new Set<GroupId>()
+  /** The monotonic time of the next poll. It is infinite during one. */
+  #refreshAt = 0
+
+  constructor(client: NetworkClient, options: ArchiverOptions) {
+    const { disk, directory, only, exclude, keep, baseEvery } = options
+    this.#client = client
+    this.#options = options
+    this.#signal = AbortSignal.any([options.signal, this.#ending.signal])
+    this.#finder = new GroupFinder(client, { ...options, signal: this.#signal })
+    this.#writer = new LogWriter(options)
+    this.#following = {
+      disk,
+      directory,
+      endpoint: client.network.discovery.endpoint,
+      selection: { only, exclude },
+      baseEvery: Math.min(baseEvery, keep),
+      inTurn: (isOnDisk, copy) => {
+        const result = Promise.allSettled([this.#lastCopies.get(isOnDisk)]).then(copy)
+        this.#lastCopies.set(isOnDisk, result)
+        return result
+      },
+      fail: (error) => this.#ending.abort(error),
+    }
+  }
+
+  async run(): Promise<void> {
+    const { clock } = this.#following.endpoint
+    const { keep, signal } = this.#options
+    try {
+      const last = await this.#writer.resume()
+      // A lower `--keep` must free space before anything is written.
+      await this.#writer.prune(clock.now() - keep)
+      await this.#start(last)
+      for (;;) {
+        const began = clock.monotonic()
+        await this.#round()
+        await sleep(clock, Math.max(ROUND.pauseMs, began + ROUND.ms - clock.monotonic()), { signal: this.#signal })
+      }
+    } catch (error) {
+      if (!signal.aborted || MosaikError.is(error, 'ERR_STORAGE')) throw error
+    }
+    await this.#writer.seal()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#ending.abort()
+    await Promise.all(this.#groups.values().map((group) => group[Symbol.asyncDispose]()))
+    await this.#writer.close().catch(() => {}) // the error of the failed write says more
+  }
+
+  async #start(last: StampedRound | undefined): Promise<void> {
+    const earlier = last?.groups ?? []
+    for (const { subject, parts } of last === undefined ? [] : selectedIn(last, this.#options))
+      if (parts.length > 0) this.#finder.remember(subject)
+    const overview = await this.#refresh()
+    for (const warning of await this.#finder.check(overview)) this.#client.logger.warn('%s', warning)
+    // A group that was missing before must not keep the archiver from saving the others after a restart.
+    const excused = new Set(
+      earlier.filter(({ problem }) => problem !== undefined && problem !== FIRST_COPY).map(({ subject }) => subject.group),
+    )
+    const refusals = await Promise.all(this.#groups.entries().map(async ([id, group]) => (excused.has(id) ? [] : this.#refusalOf(group))))
+    if (refusals.flat().length > 0) {
+      const message = `the archiver has not started, because it cannot read every group (--exclude NAME skips one):${refusals.flat().join('')}`
+      throw new MosaikError('ERR_NOT_ALLOWED', message)
+    }
+    for (const { subject, parts } of earlier) await this.#groups.get(subject.group)?.resume(parts, (last as StampedRound).stamp)
+  }
+
+  async #refusalOf(group: FollowedGroup): Promise<string[]> {
+    try {
+      await retryEarlyTicket(this.#client, this.#signal, () => group.probe(this.#signal))
+      return []
+    } catch (error) {
+      this.#signal.throwIfAborted()
+      return isRefusal(error) ? [`\n  ${collectionTitle(group.access.found.subject)}: ${(error as Error).message}`] : []
+    }
+  }
+
+  /** Adds new groups and members. A group that has vanished stays, and counts as missing. */
+  async #refresh(): Promise<Overview> {
+    const { clock } = this.#following.endpoint
+    const announced = this.#inCatalog()
+    this.#refreshAt = Infinity
+    try {
+      const overview = await refreshMembers(this.#client, this.#signal, 'all')
+      const found = this.#finder.find(overview)
+      this.#signal.throwIfAborted()
+      for (const [id, each] of found)
+        this.#groups.getOrInsertComputed(id, () => new FollowedGroup(each, this.#following)).access.update(each)
+      for (const [id, group] of this.#groups.entries().filter(([each]) => !found.has(each))) {
+        this.#groups.delete(id)
+        this.#reported.delete(id)
+        await group[Symbol.asyncDispose]()
+      }
+      this.#announced = announced
+      return overview
+    } finally {
+      this.#refreshAt = clock.monotonic() + REFRESH_MS
+    }
+  }
+
+  #inCatalog(): Set<GroupId> {
+    return new Set([...this.#client.network.discovery.catalog.value].flatMap(({ groups }) => [...groups]))
+  }
+
+  async #round(): Promise<void> {
+    const { clock } = this.#following.endpoint
+    const from = Math.floor(clock.now())
+    const began = clock.monotonic()
+    const unexamined = this.#findNewGroups()
+    const all = [...this.#groups.values()]
+    const onDisk = all.filter((group) => group.isOnDisk)
+    const inMemory = all.filter((group) => !group.isOnDisk)
+    // The states on disk come last, as in `mosaik backup`, so that each saved job has its row.
+    const read = [...(await this.#read(inMemory, began + WAIT_MS.memory)), ...(await this.#read(onDisk, began + WAIT_MS.disk))]
+    this.#signal.throwIfAborted()
+    const to = Math.ceil(Math.max(clock.now(), from + clock.monotonic() - began))
+    const round = { from, to, groups: [...read.map(({ entries: _, ...group }) => group), ...unexamined] }
+    const { stamp, isFirst } = await this.#writer.append(
+      round,
+      read.flatMap(({ entries }) => entries),
+    )
+    for (const group of all.filter((each) => this.#groups.has(each.access.found.subject.group))) group.onWritten(stamp)
+    for (const each of read) this.#report(each)
+    this.#options.onRound?.(round)
+    if (isFirst) await this.#writer.prune(from - this.#options.keep)
+  }
+
+  async #read(groups: readonly FollowedGroup[], until: number): Promise<Awaited<ReturnType<FollowedGroup['read']>>[]> {
+    const { clock } = this.#following.endpoint
+    const late = Promise.withResolvers<false>()
+    const cancel = clock.after(Math.max(0, until - clock.monotonic()), () => late.resolve(false))
+    return Promise.all(groups.map((group) => group.read(late.promise))).finally(cancel)
+  }
+
+  /** Begins a poll if one is due. Until it has ended, a round must not pass for complete without a group that has just appeared. */
+  #findNewGroups(): GroupRound[] {
+    const { clock } = this.#following.endpoint
+    const unknown = [...this.#inCatalog()].filter((id) => !this.#announced.has(id) && !this.#groups.has(id))
+    if (this.#refreshAt !== Infinity && (unknown.length > 0 || clock.monotonic() >= this.#refreshAt))
+      this.#refresh().catch((error: unknown) => this.#client.logger.debug('the nodes could not be polled: %o', error))
+    if (this.#options.only.length > 0) return []
+    return unknown.map((group) => ({ subject: { name: shortId(group), kind: 'group', group }, parts: [], problem: FIRST_COPY }))
+  }
+
+  #report({ subject, problem }: GroupRound): void {
+    const title = collectionTitle(subject)
+    const copyFailure = this.#groups.get(subject.group)?.copyFailure
+    const warning =
+      problem === undefined ? copyFailure && `is saved, but its new copy has failed: ${copyFailure}` : `is not saved now: ${problem}`
+    const isNews = !this.#reported.has(subject.group) || this.#reported.get(subject.group) !== warning
+    this.#reported.set(subject.group, warning)
+    if (!isNews || problem === FIRST_COPY) return
+    if (warning === undefined) this.#options.onSaved?.(title)
+    else this.#client.logger.warn('the %s %s', title, sanitize(warning))
+  }
+}

@@ -1,0 +1,153 @@
+/** Chooses the groups that the archiver follows. They are those that `mosaik backup` would save with the same flags. */
+import { databaseKeyOf, groupKeyOf } from '@mosaik/collections/internal'
+import type { GroupId } from '@mosaik/core'
+import { groupKey, MosaikError, type PeerId } from '@mosaik/node'
+import type { GroupKey } from '@mosaik/raft'
+import type { NetworkClient } from '../../../connect.ts'
+import { isCutShort } from '../../../monitor/collections.ts'
+import type { CollectionState, GroupState, Overview } from '../../../monitor/index.ts'
+import { type AbsentGroup, absentGroups } from '../../backup/absent.ts'
+import { isSavedKind } from '../../backup/file.ts'
+import { isOnDisk, membersOf, type OwnGroup, ownGroups, whyNoMember } from '../../backup/groups.ts'
+import { spareKeys } from '../../backup/keys.ts'
+import { selectability, UNREPORTED, unreported } from '../../backup/save.ts'
+import { type Candidate, type CollectionFilter, collectionTitle, matches, passes, select } from '../../backup/selection.ts'
+
+export interface FindOptions extends CollectionFilter {
+  /** The secrets of databases and collections. */
+  readonly secrets: readonly string[]
+  /** The texts of the other groups' keys. */
+  readonly groupSecrets: readonly string[]
+  readonly signal: AbortSignal
+}
+
+export interface FoundGroup {
+  readonly subject: Candidate
+  readonly isOnDisk: boolean
+  /** The keys that may be its own. */
+  readonly keys: readonly GroupKey[]
+  /** The members that report it, the best source first. */
+  readonly members: readonly PeerId[]
+  /** Why it must not, or cannot, be read now. */
+  readonly obstacle?: Error | undefined
+}
+
+interface Candidates {
+  /** The databases and standalone collections that a node reports, and the groups that may be one. */
+  readonly described: readonly CollectionState[]
+  readonly undescribed: readonly Candidate[]
+  readonly own: readonly OwnGroup[]
+  readonly absent: readonly AbsentGroup[]
+}
+
+export class GroupFinder {
+  readonly #client: NetworkClient
+  readonly #options: FindOptions & { readonly stale: false; readonly onProgress: () => void }
+  /** The selected groups that members have once described. One that vanishes stays here, so that it counts as missing. */
+  readonly #known = new Map<GroupId, Candidate>()
+
+  constructor(client: NetworkClient, options: FindOptions) {
+    this.#client = client
+    this.#options = { ...options, stale: false, onProgress: () => {} }
+  }
+
+  /** Adds a group that the directory has. */
+  remember(subject: Candidate): void {
+    this.#known.set(subject.group, subject)
+  }
+
+  find(overview: Overview): Map<GroupId, FoundGroup> {
+    const { described, own, undescribed, absent } = this.#candidates(overview)
+    const states = new Map(overview.groups.map((state) => [state.id, state]))
+    const isServed = (group: GroupId): boolean => this.#membersOf(states.get(group)).length > 0
+    const isSelectable = selectability([...undescribed, ...overview.collections, ...overview.databases], this.#options)
+    const passing = <T extends Candidate>(all: readonly T[]): T[] => all.filter((each) => passes(each, this.#options))
+
+    const chosen = [
+      ...described.filter((each) => (each.kind === 'database' ? this.#mayHoldSelected(each, overview) : passes(each, this.#options))),
+      ...passing(own.filter(isSelectable).filter(({ state }) => state.machine !== 'none')),
+    ]
+    for (const { group } of [...described, ...own]) if (isServed(group)) this.#known.delete(group)
+    for (const each of chosen) if (isServed(each.group)) this.#known.set(each.group, subjectOf(each))
+
+    const found = new Map<GroupId, FoundGroup>()
+    const onDisk = new Set(own.filter(isOnDisk).map(({ group }) => group))
+    for (const subject of this.#known.values()) {
+      const state = states.get(subject.group)
+      const access = { keys: this.#keysOf(subject), members: this.#membersOf(state), obstacle: obstacleOf(state) }
+      found.set(subject.group, { subject, isOnDisk: onDisk.has(subject.group), ...access })
+    }
+    const addMissing = (candidate: Candidate, reason: string): void => {
+      const obstacle = new MosaikError('ERR_UNREACHABLE', reason)
+      found.getOrInsert(candidate.group, { subject: subjectOf(candidate), isOnDisk: false, keys: [], members: [], obstacle })
+    }
+    for (const each of [...chosen, ...passing(undescribed)]) addMissing(each, whyNoMember(states.get(each.group)) ?? UNREPORTED)
+    for (const each of passing(absent.filter(isSelectable))) addMissing(each, each.failure.reason)
+    return found
+  }
+
+  /** Throws if a word of the filter is ambiguous or matches nothing. Returns warnings about the filter and the keys. */
+  async check(overview: Overview): Promise<string[]> {
+    const { described, own, undescribed, absent } = this.#candidates(overview)
+    const others = [...overview.collections, ...overview.databases, ...undescribed, ...absent, ...this.#known.values()]
+    const all = [...others.filter(({ kind }) => kind !== 'locks'), ...own]
+    const mayBeUnreported = overview.databases.some((each) => isCutShort(each, overview))
+    const only = this.#options.only.filter((word) => !mayBeUnreported || all.some((each) => matches(each, word)))
+    select(all, { ...this.#options, only })
+
+    const isPartly = (database: CollectionState): boolean =>
+      this.#mayHoldSelected(database, overview) && collectionsIn(database, overview).some((each) => !passes(each, this.#options))
+    const partly = described.filter((each) => each.kind === 'database' && isPartly(each))
+    const spare = await spareKeys(this.#client, { own, others }, this.#options)
+    return [
+      ...partly.map(
+        (each) =>
+          `the directory gets the whole ${collectionTitle(each)}, since its collections share one log; the selection applies to the files of "mosaik history"`,
+      ),
+      ...spare.map(({ title }) => `${title} fits no running group; the archiver follows its group once that appears`),
+    ]
+  }
+
+  #candidates(overview: Overview): Candidates {
+    const standalone = overview.collections.filter(({ kind, database }) => database === undefined && isSavedKind(kind))
+    const undescribed = unreported(overview)
+    const own = ownGroups(overview, [...undescribed, ...overview.collections, ...overview.databases])
+    return { described: [...overview.databases, ...standalone], own, undescribed, absent: absentGroups(overview) }
+  }
+
+  /** A report may be cut short, so a word that matches nothing may name one of that database's other collections. */
+  #mayHoldSelected(database: CollectionState, overview: Overview): boolean {
+    const { only, exclude } = this.#options
+    if (exclude.some((word) => matches(database, word))) return false
+    const named = [database, ...collectionsIn(database, overview)]
+    const isUnreported = (word: string): boolean =>
+      isCutShort(database, overview) && ![...overview.collections, ...overview.databases].some((each) => matches(each, word))
+    return only.length === 0 || only.some((word) => named.some((each) => matches(each, word)) || isUnreported(word))
+  }
+
+  #membersOf(state: GroupState | undefined): PeerId[] {
+    return state === undefined ? [] : membersOf(this.#client, state).map(({ peerId }) => peerId)
+  }
+
+  #keysOf({ id, kind, definition }: Candidate): GroupKey[] {
+    if (id === undefined || definition === undefined) return this.#options.groupSecrets.map((secret) => groupKey(secret))
+    const secrets = definition.hasSecret ? this.#options.secrets : [undefined]
+    return secrets.map((secret) => (kind === 'database' ? databaseKeyOf(id, secret) : groupKeyOf(id, secret)))
+  }
+}
+
+function collectionsIn({ group }: CollectionState, { collections }: Overview): CollectionState[] {
+  return collections.filter((each) => each.group === group && isSavedKind(each.kind))
+}
+
+/** Leaves out what changes from one report to the next. */
+function subjectOf({ name, kind, group, id, definition }: Candidate): Candidate {
+  return { name, kind, group, ...(id && { id }), ...(definition && { definition }) }
+}
+
+/** Either side may have the current data, so the archiver follows neither. */
+function obstacleOf(state: GroupState | undefined): Error | undefined {
+  if (state?.conflict !== undefined) return new MosaikError('ERR_UNHEALTHY', 'it is in conflict; run "mosaik group" for details')
+  if ((state?.rivals.length ?? 0) > 1) return new MosaikError('ERR_UNHEALTHY', 'it has several leaders, whose lineages have not merged yet')
+  return undefined
+}

@@ -1,0 +1,59 @@
+/** Joins moments into the spans of time that a history covers, and explains the gaps between them. */
+import { describeMissing, isMoment, MOMENT_MS, type Verdict } from './moments.ts'
+
+const NO_ROUNDS = 'the archiver was stopped or held up, or its logs are missing'
+const STEPPED_BACK = "the archiver's clock stepped back"
+
+export interface Span {
+  /** The ends of its first and of its last moment. */
+  readonly from: number
+  readonly to: number
+  /** The reasons for the gap before it. Empty for the first span. */
+  readonly gapBefore: readonly string[]
+}
+
+interface Timed {
+  readonly epoch: number
+  readonly from: number
+  readonly to: number
+}
+
+export class Coverage {
+  #span: Span | undefined
+  #lastMoment: Timed | undefined
+  #lastRound: Timed | undefined
+  /** What has been wrong since the last moment: for each group its first problem, and damaged files. */
+  readonly #reasons = new Map<string, string>()
+
+  onDamaged(log: string): void {
+    this.#reasons.set(log, `the file ${log} is damaged or cut short`)
+  }
+
+  /** Returns the span that this round has ended, if any. */
+  add(round: Timed, verdict: Verdict): Span | undefined {
+    const previous = this.#lastRound
+    this.#lastRound = round
+    if (previous !== undefined && round.epoch !== previous.epoch) this.#reasons.set(STEPPED_BACK, STEPPED_BACK)
+    else if (previous !== undefined && round.from - previous.to > MOMENT_MS) this.#reasons.set(NO_ROUNDS, NO_ROUNDS)
+    for (const each of verdict.missing) this.#reasons.getOrInsert(each.subject.group, describeMissing(each))
+    if (!isMoment(verdict)) return undefined
+
+    const span = this.#span
+    const last = this.#lastMoment
+    const reasons = this.#reasons.size === 0 ? [NO_ROUNDS] : [...this.#reasons.values()]
+    this.#lastMoment = round
+    this.#reasons.clear()
+    if (span !== undefined && last?.epoch === round.epoch && round.to - last.from <= MOMENT_MS) {
+      this.#span = { ...span, to: round.to }
+      return undefined
+    }
+    this.#span = { from: round.to, to: round.to, gapBefore: span === undefined ? [] : reasons }
+    return span
+  }
+
+  /** Returns the last span, and the reasons if rounds without a moment have followed it for long. */
+  end(): { readonly span: Span | undefined; readonly gapAfter: readonly string[] } {
+    const isRecent = (this.#lastRound?.to ?? 0) - (this.#lastMoment?.from ?? -Infinity) <= MOMENT_MS
+    return { span: this.#span, gapAfter: isRecent ? [] : [...this.#reasons.values()] }
+  }
+}

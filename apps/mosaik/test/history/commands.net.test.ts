@@ -1,0 +1,119 @@
+/** The two commands on real files and sockets. */
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { format } from 'node:util'
+import { gunzipSync } from 'node:zlib'
+import { silentLogger } from '@mosaik/core'
+import { createNetwork, defineMap, defineSet, groupKey } from '@mosaik/node'
+import { openSql } from '@mosaik/sqlite'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { temporary } from '../../../../packages/sqlite/test/support.ts'
+import { typed } from '../typed.ts'
+import { createLedger } from './machines.ts'
+
+const KEY = ['--group-secret', 'sesame']
+const LOCAL = { listen: ['127.0.0.1:0'], zeroConfig: 'off', logger: false }
+const MACHINES = join(import.meta.dirname, 'machines.ts')
+
+async function startShop() {
+  const directory = temporary()
+  const path = (name) => join(directory, name)
+  const network = await createNetwork('shop', { ...LOCAL, dataDir: path('data'), replicas: 1 })
+  onTestFinished(() => network.close())
+  const warnings = []
+  const logger = { ...silentLogger, warn: (...words) => void warnings.push(format(...words)), forComponent: () => logger }
+  async function mosaik(words, more) {
+    await using started = new AsyncDisposableStack()
+    const bootstrap = network.local.addresses
+    const me = async ({ discovery }) => started.use(await createNetwork('shop', { ...LOCAL, bootstrap, client: true, discovery }))
+    return await typed(words, { me, network: 'shop', logger, ...more })
+  }
+  const history = (...words) => typed(['history', path('history'), ...words], { me: () => expect.unreachable(), network: 'none', logger })
+  function follow(...words) {
+    const stopping = new AbortController()
+    const done = mosaik(['backup', path('history'), '--follow', ...words], { signal: stopping.signal })
+    const stop = () => (stopping.abort(), done)
+    onTestFinished(stop)
+    return stop
+  }
+  /** Resolves when the directory has all earlier writes. */
+  async function saved() {
+    const since = Date.now()
+    const check = async () => expect((await history('--max-lag', '1m'))[0].lagMs).toBeLessThan(Date.now() - since - 100)
+    await vi.waitFor(check, { timeout: 60_000, interval: 200 })
+  }
+  const sql = openSql(network, { key: groupKey('sesame') })
+  const prices = network.database('shop').writer(defineMap<string, number>('prices'))
+  await sql.executeMultiple("CREATE TABLE orders (item); INSERT INTO orders VALUES ('hat')")
+  await prices.set('hat', 7)
+  return { network, sql, prices, mosaik, history, follow, saved, path, warnings }
+}
+
+it('finds a wrong DELETE, and brings the second before it back into the service and into a file', async () => {
+  const { network, sql, prices, mosaik, history, follow, saved, path } = await startShop()
+  const tags = network.collections.writer(defineSet<string>('tags'))
+  await tags.insert('old')
+  const stop = follow(...KEY)
+  await saved()
+  await Promise.all([sql.execute("INSERT INTO orders VALUES ('cap')"), prices.set('cap', 9), tags.insert('new')])
+  await saved()
+  await Promise.all([sql.execute({ sql: 'DELETE FROM orders WHERE item != ?', args: ['private'] }), prices.clear(), tags.clear()])
+  await saved()
+  await stop()
+
+  expect(await history()).toEqual([{ from: expect.any(String), to: expect.any(String), gapBefore: [] }])
+  const [deleted, ...others] = await history('--find', 'delete')
+  expect([deleted.text, others]).toEqual(['DELETE FROM orders WHERE item != ?', []])
+  const cleared = await history('--find', 'clear')
+  expect(cleared.map(({ text }) => String(text)).sort()).toEqual(['prices clear', 'tags clear'])
+  const [before] = [deleted, ...cleared].map(({ after }) => String(after)).sort()
+  expect(await history('--at', before, '--out', path('old.gz'))).toMatchObject([{ to: before }])
+  await mosaik(['restore', path('old.gz'), '--replace', ...KEY])
+  expect((await sql.execute('SELECT item FROM orders')).rows.map(({ item }) => item)).toEqual(['hat', 'cap'])
+  expect([await prices.fetch('cap'), [...tags].sort()]).toEqual([9, ['new', 'old']])
+
+  await history('--at', before, '--only', 'sql', '--out', path('old.db'))
+  using db = new DatabaseSync(path('old.db'), { readOnly: true })
+  expect(db.prepare('SELECT count(*) AS n FROM orders').get().n).toBe(2)
+  const files = readdirSync(path('history')).filter((name) => /^\d/.test(name))
+  expect(files.filter((name) => !/\.(log|json|gz)$/.test(name))).toEqual([])
+  expect(files.map((name) => statSync(path(`history/${name}`)).mode & 0o077)).toEqual(files.map(() => 0))
+  const bases = files.filter((name) => name.endsWith('.gz')).map((name) => gunzipSync(readFileSync(path(`history/${name}`))))
+  expect(bases.filter((bytes) => bytes.toString('latin1', 0, 15) === 'SQLite format 3')).toHaveLength(1)
+  await expect(history('--max-lag', '1ms')).rejects.toThrow(/the newest moment is .* old\. Check that the archiver runs/)
+})
+
+it("replays a program's own state machine with --machines, for the option restore", async () => {
+  const { network, history, follow, saved, path } = await startShop()
+  const ledger = network.groups.join({ key: groupKey('books'), machine: createLedger() })
+  await ledger.execute(5)
+  follow('--group-secret', 'books', '--only', 'ledger')
+  await saved()
+  await ledger.execute(7)
+  await saved()
+  const latest = ['--at', 'latest', '--out', path('old.gz')]
+  await expect(history(...latest)).rejects.toThrow('needs the state machine "ledger"; pass --machines')
+  await expect(history(...latest, '--machines', path('none.mjs'))).rejects.toThrow(/--machines: .* cannot be loaded/)
+  expect(existsSync(path('old.gz'))).toBe(false)
+  await history(...latest, '--machines', MACHINES)
+  const restored = network.groups.join({ key: groupKey('new books'), machine: createLedger(), restore: readFileSync(path('old.gz')) })
+  expect(await restored.execute(0)).toMatchObject({ reply: 12 })
+})
+
+it('refuses wrong keys, flags and directories', async () => {
+  const { mosaik, history, path } = await startShop()
+  const follow = (...words) => mosaik(['backup', path('history'), '--follow', ...words])
+  await expect(history()).rejects.toThrow(/cannot be read .*pass the directory that "mosaik backup DIR --follow" has written/)
+  await expect(follow()).rejects.toThrow(/has not started.*\n {2}group sql: it has a key; pass --group-secret/)
+  await expect(follow('--group-secret', 'wrong')).rejects.toThrow('group sql: it has another key')
+  await expect(follow(...KEY, '--only', 'prizes')).rejects.toThrow('--only: there is no collection "prizes"')
+  await expect(history()).rejects.toThrow('has no history')
+  await expect(follow('--keep', '0')).rejects.toThrow('must be at least 1s')
+  await expect(mosaik(['backup', path('file'), '--keep', '1d'])).rejects.toThrow('--keep and --base-every need --follow')
+  await expect(mosaik(['backup', '-', '--follow'])).rejects.toThrow('--follow needs a directory')
+  writeFileSync(path('file'), 'an earlier backup')
+  await expect(mosaik(['backup', path('file'), '--follow'])).rejects.toThrow(/file cannot be written/)
+  await expect(history('--at', 'latest')).rejects.toThrow('--at and --out need each other')
+  await expect(history('--since', 'noon')).rejects.toThrow('--since is "noon"; write a local time like')
+})
