@@ -80,6 +80,7 @@ try {
   await assert.rejects(send('POST', url, { requests: [] }, { authorization: 'Bearer a wrong one' }), /^Error: 401/)
   await cluster.mosaik(web, 'backup', join(directory, 'shop.backup'))
   await shows('Groups without a backup', network, 0)
+  cluster.mosaik(web, 'backup', join(directory, 'history'), '--follow').catch((error: Error) => cluster.log.push(error.message))
   await load.during('queries', async () => {
     await load.start()
     await eventually(() => checkPanels(network))
@@ -93,6 +94,7 @@ try {
   await shows('No leader', network, 2)
   await Promise.all([...cluster.pods].map((pod) => cluster.stop(pod, 'SIGKILL')))
   console.log(JSON.stringify({ acknowledged, steps: load.steps }))
+  process.exit(0) // the archiver ends with this namespace
 } catch (error) {
   console.error(error, load.steps, cluster.log.join(''))
   process.exit(1)

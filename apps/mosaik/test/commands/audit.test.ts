@@ -2,6 +2,8 @@
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { sleep } from '@mosaik/core'
+import { generateJwtKey, issueJwt, jwtValidator } from '@mosaik/core/jwt'
 import { defineMap, defineWorkQueue, groupKey, readKeyOf } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { steerGroup } from '@mosaik/raft'
@@ -97,3 +99,20 @@ it('logs SQL that may write, the actions on a group, and wrong keys and tokens',
     expect(taken()).toEqual(['refused token'])
     expect(lines.join()).not.toMatch(/guess|sesame|DELETE/)
   }))
+
+it.each(['client', 'replica'])('logs a %s without a ticket, and none that has one', (role) =>
+  withTrail(async ({ world, node, lines, taken }) => {
+    const key = generateJwtKey('HS256')
+    const open = (network, client) => network.database('shop', { requireTicket: jwtValidator({ id: 'members', keys: [key] }), client })
+    for (const name of ['ann', 'bob']) {
+      const network = await node(name)
+      network.discovery.addTicket(issueJwt({ key, peer: network.local.id, issuedAt: world.clock.now() }))
+      await open(network, name === 'bob' && role === 'client').ready()
+    }
+    expect(taken()).toEqual([])
+    open(await node('eve'), role === 'client')
+    await sleep(world.clock, 10_000)
+    expect(new Set(taken())).toEqual(new Set(['refused ticket']))
+    for (const line of lines) expect(line).toContain('label="eve"')
+  }),
+)

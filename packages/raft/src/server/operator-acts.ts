@@ -28,6 +28,7 @@ export class OperatorActs {
     else if (action === 'declare' && act !== undefined) this.#trail.act(act, subject)
     else if (action === 'transfer' || action === 'recover') this.#trail.act(action, subject)
     else if (action === 'upgrade' && this.#isFirst(caller, action, member)) this.#trail.act(action, subject)
+    else if (action === 'read-log' && this.#isFirst(caller, action, member)) this.#trail.readingAct('archiver', subject)
   }
 
   /** Notes that an upgrade has succeeded, so that the next request for one is a new act. */
