@@ -1,4 +1,4 @@
-/** Uses the features that the dashboard shows and the service lacks: a stream, a topic, and a call that fails. A worker imports it. */
+/** Uses the features that the dashboard shows and the service lacks: a stream, a topic, and calls that fail. A worker imports it. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Database, defineMap, defineStream, defineTopic, type Network } from 'mosaik'
 
@@ -14,7 +14,10 @@ export async function keepActive(network: Network, db: Database): Promise<never>
     await consumer.receive()
     await events.append(n)
     await notes.fetch('n')
-    await notes.set('n', n, { timeout: 1 }).catch(() => {})
+    const givingUp = new AbortController()
+    const calls = [notes.set('n', n, { signal: givingUp.signal }), notes.fetch('n', { signal: givingUp.signal })]
+    givingUp.abort()
+    await Promise.allSettled(calls)
     await delay(100)
   }
 }
