@@ -76,6 +76,20 @@ it.each([
   expect(exec.mock.calls.filter(([sql]) => sql.includes('RESET'))).toHaveLength(reloads)
 })
 
+it.each([
+  [['CREATE TABLE t (v)'], 'CREATE TABLE counted (id INTEGER PRIMARY KEY AUTOINCREMENT)'],
+  [['CREATE TABLE t (v)', 'INSERT INTO t VALUES (1)', 'ANALYZE'], 'CREATE INDEX i ON t (v)'],
+  [["CREATE VIEW w AS SELECT * FROM json_each('[]')"], 'CREATE TABLE json_each (v)'],
+])('after %j, reloads the schema for %s, which a restart would read differently', async (schema, statement) => {
+  expect(workOf(await withSchema(schema), [statement]).reloads).toBe(1)
+})
+
+it('undoes a change of the schema although a later statement has reloaded it', async () => {
+  const member = await withSchema(['CREATE TABLE log (v)'])
+  member.run(['CREATE TABLE undone (v)', 'SELECT * FROM sqlite_temp_schema', 'SELECT * FROM undone', FAILS], { level: 7 })
+  expect(member.run(['SELECT * FROM undone'], { level: 7 })).toEqual(['no such table: undone'])
+})
+
 function statementsOf(draw) {
   const pick = (...choices) => choices[draw(choices.length)]
   const table = pick(`t${draw(4)}`, `t${draw(4)}`, `tenant${draw(2)}`)
