@@ -172,6 +172,20 @@ it('filters know secret names, and a database that they leave out need not be re
       expect(await save({ ...filter, secrets: ['own'] })).toMatchObject({ collections: [{ entries: 1 }], missing: [] })
   }))
 
+it('a backup is incomplete if a secret fits nothing, because its database may be down', () =>
+  inWorld(async ({ node, save }) => {
+    const network = await node()
+    await network.database('open').writer(defineMap('prices')).insert(1, 1)
+    await network.database('vault', { secret: 'sesame' }).writer(defineMap('cards')).insert(1, 1)
+    await network.database('empty', { secret: 'unused' }).ready()
+    const missing = async (options) => (await save(options)).missing.map(({ title }) => title)
+    expect(await missing({ secrets: ['sesame', 'unused'] })).toEqual([])
+    expect(await missing({ secrets: ['sesame', 'unused', 'down'] })).toContain('secret 3 of --collection-secret')
+    expect(await missing({ secrets: ['sesame', 'unused'], exclude: ['vault'] })).toEqual([])
+    expect(await missing({ secrets: ['sesame', 'unused', 'down'], exclude: ['archive'] })).toEqual([])
+    expect(await missing({ secrets: ['sesame', 'unused', 'down'], only: ['open'] })).toEqual([])
+  }))
+
 it('a command uses the definition of a member that has opened the queue', () =>
   simulate(async ({ node, mosaik }) => {
     await (await node('ann')).database('shop').ready()

@@ -1,4 +1,5 @@
 /** Finds the keys that fit no group. Such a key may be the only sign of a group whose members are all down. */
+import type { GroupId } from '@mosaik/core'
 import { groupKey, MosaikError } from '@mosaik/node'
 import { readGroupState } from '@mosaik/raft'
 import type { NetworkClient } from '../../connect.ts'
@@ -7,7 +8,7 @@ import { firstOf } from '../collections/copy.ts'
 import { isWrongKey, retryEarlyTicket } from '../collections/tickets.ts'
 import type { Failure } from './file.ts'
 import { type GroupOptions, membersOf, type OwnGroup } from './groups.ts'
-import { type Candidate, matches, passes } from './selection.ts'
+import { type Candidate, type CollectionFilter, matches, passes } from './selection.ts'
 
 export interface KnownGroups {
   /** The open groups that hold no collection, selected or not. */
@@ -19,6 +20,7 @@ export interface KnownGroups {
 type KeyTrial = { readonly secret: string } | 'refused' | 'unknown'
 
 const NO_GROUP = 'it fits no running group, so the members of its group may all be down; start them, or do not pass that key'
+const NO_COLLECTION = 'it fits no running database or collection, whose members may all be down; start them, or do not pass that secret'
 
 /** Returns a failure for each key that fits no group, unless it may be the key of a group that the filter leaves out. */
 export async function spareKeys(client: NetworkClient, { own, others }: KnownGroups, options: GroupOptions): Promise<Failure[]> {
@@ -40,6 +42,24 @@ export async function spareKeys(client: NetworkClient, { own, others }: KnownGro
   }
   if (spare.size <= untried) return []
   return Array.from(spare, (secret) => ({ title: `key ${groupSecrets.indexOf(secret) + 1} of --group-secret`, reason: NO_GROUP }))
+}
+
+/**
+ * Returns a failure for each of `--collection-secret` that has opened no collection or database, unless it may be that of one which was
+ * not copied. `opened` has the secret of each group that was copied, and `known` all groups of which the backup knows.
+ */
+export function spareSecrets(
+  opened: ReadonlyMap<GroupId, string | undefined>,
+  known: readonly Candidate[],
+  { secrets, only, exclude }: CollectionFilter & { readonly secrets: readonly string[] },
+): Failure[] {
+  if (only.length > 0) return []
+  const spare = new Set(secrets).difference(new Set(opened.values()))
+  const mayHaveSecret = known.filter(({ kind, definition }) => kind !== 'group' && definition?.hasSecret !== false)
+  const untried = new Set(mayHaveSecret.map(({ group }) => group)).difference(opened)
+  const unknownWords = exclude.filter((word) => !known.some((each) => matches(each, word)))
+  if (spare.size <= untried.size + unknownWords.length) return []
+  return Array.from(spare, (secret) => ({ title: `secret ${secrets.indexOf(secret) + 1} of --collection-secret`, reason: NO_COLLECTION }))
 }
 
 /** Begins a stale copy with each key, which needs no leader, and gives it up at once. */
