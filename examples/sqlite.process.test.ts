@@ -4,6 +4,7 @@ import { get } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import { groupKey, readKeyOf } from '@mosaik/node'
 import { afterEach, expect, it } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { killAll, type } from '../tools/test/terminal.ts'
@@ -58,7 +59,7 @@ it(
     using room = mkdtempDisposableSync(join(tmpdir(), 'mosaik-'))
     const [pod] = manifest('statefulset').template.spec.containers
     const [job] = manifest('backup').jobTemplate.spec.template.spec.containers
-    const secret = { 'network-secret': 'a'.repeat(64), 'sql-key': 'shop key' }
+    const secret = { 'network-secret': 'a'.repeat(64), 'sql-key': 'shop key', 'sql-read-key': readKeyOf(groupKey('shop key')) }
     const shared = { MOSAIK_MACHINE_DIR: room.path, NODE_OPTIONS: `${process.env.NODE_OPTIONS} --conditions=@mosaik/source` }
     const start = (command, n, env) =>
       type(`cd examples/tutorials/sqlite && exec ${command}`, {
@@ -72,10 +73,10 @@ it(
     const urlOf = (replica) => replica.first(/^http:.*/m)
     const order = async (replica, item) => (await fetch(`${await urlOf(replica)}/orders/${item}`, { method: 'POST' })).json()
     const stop = (replicas) => Promise.all(replicas.map((replica) => (replica.interrupt(), replica.ended)))
-    const inJob = (script) =>
+    const inJob = (script, container = job) =>
       type(`mosaik() { node ${root}/apps/mosaik/src/main.ts "$@"; }; set -e; cd ${room.path}; ${script}`, {
         ...shared,
-        ...variablesOf(job, secret),
+        ...variablesOf(container, secret),
         MOSAIK_NETWORK_ID: 'shop',
         MOSAIK_LISTEN: '127.0.0.1:0',
       })
@@ -106,10 +107,9 @@ it(
     for (const lost of globSync(join(room.path, '{data,health-*}'))) rmSync(lost, { recursive: true })
 
     const second = await deploy()
-    const restore = manifest('restore')
-      .template.spec.containers[0].command.join(' ')
-      .replace(/shop-\S+/, 'shop-*.gz')
-    await inJob(`${restore}; mosaik jobs reminders ls --json`).first(/"order":3/)
+    const [restorer] = manifest('restore').template.spec.containers
+    const restore = restorer.command.join(' ').replace(/shop-\S+/, 'shop-*.gz')
+    await inJob(`${restore}; mosaik jobs reminders ls --json`, restorer).first(/"order":3/)
     expect(await order(second[1], 'cap')).toMatchObject({ id: 4 })
     await stop(second)
 

@@ -13,7 +13,7 @@ export interface ReadKey {
 
 const PREFIX = 'mosaik-read-'
 const NO_OWNER = '00000000'
-const FIELDS = /([\da-f]{64})([\da-f]{64})([\da-f]{8})([\da-f]{8})/
+const FIELDS = /([\da-f]{64})([\da-f]{64})([\da-f]{8})([\da-f]{8})(?![\da-f])/
 /** Matches the remains of a read key, but not a secret such as `mosaik-read-model`. */
 const REMAINS = /mosaik-read-(?:[\da-f]{8}|.{64})/is
 const DAMAGED =

@@ -14,6 +14,7 @@ import { jobs } from './jobs.ts'
 import { locks } from './locks.ts'
 import { ls } from './ls.ts'
 import { pub } from './pub.ts'
+import { readKey } from './read-key.ts'
 import { restore } from './restore.ts'
 import { serve } from './serve.ts'
 import { sql } from './sql.ts'
@@ -61,5 +62,5 @@ const withSharedFlags = (command: ProgramCommand<never>): ProgramCommand => ({
 export const program: Extract<Program, { readonly commands: unknown }> = {
   name: 'mosaik',
   description: 'Inspects and operates a running network.',
-  commands: [...networkCommands.map(withSharedFlags), history as ProgramCommand, context as ProgramCommand],
+  commands: [...networkCommands.map(withSharedFlags), history as ProgramCommand, readKey as ProgramCommand, context as ProgramCommand],
 }

@@ -1,6 +1,6 @@
 /** The main test case of each command that can run in the simulated world. */
 import { sleep } from '@mosaik/core'
-import { defineFunction, defineMap, defineStream, fileLog, groupKey, type MapWriter, type Network } from '@mosaik/node'
+import { defineFunction, defineMap, defineStream, fileLog, groupKey, type MapWriter, type Network, readKeyOf } from '@mosaik/node'
 import { simWorld, type SimWorld } from '@mosaik/node/testing'
 import { openSql, type SqlClient } from '@mosaik/sqlite'
 import { expect } from 'vitest'
@@ -97,6 +97,13 @@ export const SIMULATED: Readonly<Record<string, Case>> = {
   async sql(scene, world) {
     await sqlMember(scene, world)
     expect(await scene.mosaik(['sql', 'SELECT * FROM t', '--group-secret', 'sesame'])).toEqual([{ v: 1 }])
+  },
+
+  async 'read-key'({ mosaik }) {
+    expect(await mosaik('read-key --group-secret sesame')).toEqual([{ readKey: readKeyOf(groupKey('sesame')) }])
+    expect(await mosaik('read-key shop --collection-secret sesame')).toEqual([{ readKey: readKeyOf('shop', 'sesame') }])
+    await expect(mosaik('read-key shop --group-secret sesame')).rejects.toThrow('leave out the name')
+    await expect(mosaik('read-key --collection-secret sesame')).rejects.toThrow('pass its name')
   },
 
   async 'map ttl'({ node, mosaik }, world) {

@@ -52,9 +52,9 @@ spec:
                 - name: MOSAIK_NETWORK_SECRET
                   valueFrom:
                     secretKeyRef: { name: shop, key: network-secret }
-                - name: MOSAIK_CLI_GROUP_SECRET # stands for --group-secret
+                - name: MOSAIK_CLI_GROUP_SECRET # stands for --group-secret. With the read key, this job cannot change the data
                   valueFrom:
-                    secretKeyRef: { name: shop, key: sql-key }
+                    secretKeyRef: { name: shop, key: sql-read-key }
               volumeMounts:
                 - { name: backups, mountPath: /backups }
           volumes:

@@ -7,7 +7,7 @@ import type { Request } from '../link/wire.ts'
 import { steerProof, type SteerRequest } from '../wire/steering.ts'
 
 /** The actions that a read key allows. It does not allow `call`, because a procedure can write. */
-export const READER_ACTIONS: ReadonlySet<SteerRequest['action']> = new Set(['use', 'read', 'read-stale'])
+export const READER_ACTIONS: ReadonlySet<SteerRequest['action']> = new Set(['use', 'read', 'read-stale', 'read-log', 'read-base'])
 /** The requests that a client with a read key may send. None of them makes the replica propose an entry. */
 export const READER_REQUESTS: ReadonlySet<Request[0]> = new Set(['hello', 'ping', 'ask', 'tell'])
 

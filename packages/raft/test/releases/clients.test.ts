@@ -1,4 +1,6 @@
+import { readKeyOf } from '@mosaik/collections'
 import { expect, it } from 'vitest'
+import { readGroupState } from '../../src/index.ts'
 import { Journal } from '../group/world.ts'
 import { collect, current, MixedGroup, previous } from './mixed.ts'
 
@@ -111,4 +113,24 @@ it("members of the previous release apply the batches and fences of a group's cl
   for (const member of members) world.breakConnection(endpoint, member.endpoint)
   heal()
   for (const { group } of mixed.runs.toReversed()) expect(await world.run(group.query('all'))).toEqual({ result: ['a', 'b'], index })
+})
+
+it('a replica of the previous release refuses a read key, and serves it once it is upgraded', { tags: ['slow'] }, async () => {
+  const secret = readKeyOf('shop', 'sesame')
+  await using mixed = new MixedGroup('read key', 'disk', (program, groups, storage, client) => {
+    const options = client ? { client, secret } : { storage, replicas: 1, secret: 'sesame' }
+    const db = program.openDatabase(program.createCollections(groups), 'shop', options)
+    return { db, group: db.group }
+  })
+  const { world } = mixed
+  const replica = await mixed.add(previous)
+  await world.run(replica.run.db.writer(previous.defineMap('rows')).set('a', 1))
+  const { db, endpoint } = (await mixed.add(current, true)).run
+  const rows = db.writer(current.defineMap('rows'))
+  await expect(world.run(rows.fetch('a'))).rejects.toThrow('refuses the read key, as releases before 0.15 do')
+  const copy = () => world.run(readGroupState(endpoint, { member: replica.endpoint.id, group: db.group.id, key: current.groupKey(secret) }))
+  await expect(copy()).rejects.toMatchObject({ code: 'ERR_NOT_ALLOWED' })
+  await world.run(mixed.stop(replica, 'closed').then(() => mixed.start(replica, current)))
+  expect(await world.run(rows.fetch('a'))).toBe(1)
+  expect((await copy()).count).toBeGreaterThan(0)
 })

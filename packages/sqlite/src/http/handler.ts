@@ -7,19 +7,28 @@ import { SqlHandle } from '../sql/driver/client.ts'
 import type { SqlClient } from '../sql/types.ts'
 import { accessRecordOf } from './driver/access-record.ts'
 import { Bodies } from './driver/bodies.ts'
-import { serviceOf } from './driver/service.ts'
-import { bearerCheck, checkedTokens } from './driver/tokens.ts'
+import { serviceOf, type SqlService } from './driver/service.ts'
+import { bearerCheck, checkedTokenLists } from './driver/tokens.ts'
 import { ProtocolError } from './logic/errors.ts'
 import type { BodyKind } from './wire/requests.ts'
 import { refusalOf, type Reply } from './wire/responses.ts'
 
-/** The options of `sqlHandler`. */
+/** The options of `sqlHandler`. It needs at least one of them. */
 export interface SqlHandlerOptions {
   /**
    * The text that clients send as their `authToken`, which allows every statement: at least 16 printable ASCII characters.
    * With a list, each of its texts is accepted, so that a token can be replaced.
    */
-  token: string | readonly string[]
+  token?: string | readonly string[] | undefined
+  /** Like `token`, for clients that may only read. Their writes fail with `ERR_NOT_ALLOWED`. */
+  readToken?: string | readonly string[] | undefined
+}
+
+/** What serves the requests that have one kind of token. */
+interface Entrance {
+  readonly isAuthorized: (header: string | undefined) => boolean
+  readonly service: SqlService
+  readonly bodies: Bodies
 }
 
 const ROUTES = new Map<string, BodyKind | 'version'>([
@@ -61,18 +70,18 @@ export function sqlHandler(
 ): (request: IncomingMessage, response: ServerResponse, next?: () => void) => void {
   if (!(client instanceof SqlHandle))
     throw new MosaikError('ERR_INVALID_OPTION', 'the first argument of sqlHandler is not a client; give the result of openSql()')
-  for (const name of Object.keys(check.options('options', options))) check.oneOf('an option of sqlHandler', name, ['token'])
-  const isAuthorized = bearerCheck(checkedTokens('token', options?.token))
-  const service = serviceOf(client)
-  const { clock, logger } = SqlHandle.siblingsOf(client).calls.endpoint
+  for (const name of Object.keys(check.options('options', options))) check.oneOf('an option of sqlHandler', name, ['token', 'readToken'])
+  const entrances = entrancesOf(client, options)
+  const { logger } = SqlHandle.siblingsOf(client).calls.endpoint
   const record = accessRecordOf(client)
-  const bodies = new Bodies(clock, service.room, (start) => service.refuse(start))
   return (request, response, next) => {
     const { method, url = '', headers } = request
     const path = url.split('?', 1)[0] as string
     const route = ROUTES.get(path)
+    const entrance = entrances.find(({ isAuthorized }) => isAuthorized(headers.authorization))
+    const { service, bodies } = entrance ?? (entrances[0] as Entrance)
     // The token tells Turso's shell from the callers of an application's own `/dump`.
-    const isDumpOfDatabase = path === '/dump' && isAuthorized(headers.authorization)
+    const isDumpOfDatabase = path === '/dump' && entrance !== undefined
     if (route === undefined && next !== undefined && !isDumpOfDatabase) return next()
     const send = (reply: Reply, more?: Record<string, string>): void => {
       record.responded(reply.status)
@@ -87,7 +96,7 @@ export function sqlHandler(
     if (!allowed.includes(method ?? ''))
       return refuse(405, 'ERR_UNSUPPORTED', `this path takes only ${allowed[0]}`, { allow: allowed.join(', ') })
     if (route === 'version') return send(EMPTY)
-    if (!isAuthorized(headers.authorization)) {
+    if (entrance === undefined) {
       record.refusedToken(request.socket?.remoteAddress)
       return refuse(401, 'UNAUTHORIZED', UNAUTHORIZED, { 'www-authenticate': 'Bearer' })
     }
@@ -101,6 +110,17 @@ export function sqlHandler(
       .catch((error: unknown) => logger.warn('the response to an SQL request is lost: %o', error))
       .finally(() => share.release())
   }
+}
+
+function entrancesOf(client: SqlHandle, options: SqlHandlerOptions | undefined): Entrance[] {
+  const { clock } = SqlHandle.siblingsOf(client).calls.endpoint
+  const tokens = checkedTokenLists({ write: 'token', read: 'readToken' }, { write: options?.token, read: options?.readToken })
+  const used = (['write', 'read'] as const).filter((access) => tokens[access].length > 0)
+  return used.map((access) => {
+    const service = serviceOf(client, access)
+    const bodies = new Bodies(clock, service.room, (start) => service.refuse(start))
+    return { isAuthorized: bearerCheck(tokens[access]), service, bodies }
+  })
 }
 
 /**

@@ -8,7 +8,7 @@ import type * as Restoring from '../sql/restore.ts'
 
 export { hasChecksum } from '../driver/backup-checksum.ts'
 export { backupOfFile } from '../driver/backup-file.ts'
-export { checkedTokens } from '../http/driver/tokens.ts'
+export { checkedTokenLists } from '../http/driver/tokens.ts'
 export { masked, scriptStepOf, splitStatements, statementKind } from '../logic/sql-text.ts'
 export { QUERY } from '../logic/traits.ts'
 export { exceedsCall } from '../sql/logic/call-size.ts'

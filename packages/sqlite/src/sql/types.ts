@@ -88,7 +88,10 @@ export interface SqlClient extends AsyncDisposable {
    * later calls.
    */
   migrate(statements: readonly SqlStatement[]): Promise<SqlResultSet[]>
-  /** Begins a transaction after the earlier ones of all clients. Rejects with `SQLITE_BUSY` after 30 s, or from 20 s under overload. */
+  /**
+   * Begins a transaction after the earlier ones of all clients. Rejects with `SQLITE_BUSY` after 30 s, or from 20 s under overload.
+   * With a read key it begins at once and delays no writer, and a statement fails with `SQLITE_BUSY` if earlier results have changed.
+   */
   transaction(mode?: SqlMode): Promise<SqlTransaction>
   /** Does nothing, because every read is current. */
   sync(): Promise<undefined>

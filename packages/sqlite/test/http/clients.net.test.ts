@@ -108,3 +108,21 @@ it('a body that breaks off leaves the server running', async () => {
   await closed
   expect((await createClient({ url, authToken: token }).execute('SELECT 1 AS one')).rows).toEqual([{ one: 1 }])
 })
+
+it('@libsql/client and Drizzle read with the second token, also in transactions', async () => {
+  const database = openTestSql()
+  await database.executeMultiple('CREATE TABLE t (v); INSERT INTO t VALUES (1)')
+  const readToken = 'a-token-that-only-reads'
+  const client = createClient({ url: await serve(sqlHandler(database, { token, readToken })), authToken: readToken })
+  const count = sql`SELECT count(*) AS n FROM t`
+  const twice = (tx) => Promise.all([tx.all(count), tx.transaction((inner) => inner.all(count))])
+  expect(await drizzle(client).transaction(twice)).toEqual([[{ n: 1 }], [{ n: 1 }]])
+  const transaction = await client.transaction('read')
+  expect((await transaction.execute('SELECT v FROM t')).rows).toEqual([{ v: 1 }])
+  await transaction.commit()
+  expect(await client.batch(['SELECT v FROM t'])).toMatchObject([{ rows: [{ v: 1 }] }])
+  const refusal = { code: 'ERR_NOT_ALLOWED', message: expect.stringContaining('read-only') }
+  await expect(client.execute('DELETE FROM t')).rejects.toMatchObject(refusal)
+  await expect(client.batch(['DELETE FROM t'], 'write')).rejects.toMatchObject(refusal)
+  await expect(client.migrate(['DROP TABLE t'])).rejects.toMatchObject(refusal)
+})

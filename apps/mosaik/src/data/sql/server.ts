@@ -6,12 +6,13 @@ import type { HostAndPort } from '@mosaik/cli'
 import { warnOnce } from '@mosaik/core/internal'
 import { groupKey, MosaikError, type Network } from '@mosaik/node'
 import type { SqlClient } from '@mosaik/sqlite'
-import { checkedTokens } from '@mosaik/sqlite/internal'
+import { checkedTokenLists } from '@mosaik/sqlite/internal'
 import { invalidOption } from '../../errors.ts'
 import type { Setup } from '../../setup.ts'
 
 /** An idle connection outlasts that of a balancer, which could otherwise send a request into one that is closing. */
 const TIMEOUTS = { keepAliveTimeout: 120_000, headersTimeout: 10_000, connectionsCheckingInterval: 2_000 }
+const TOKEN_VARIABLES = { write: 'MOSAIK_SQL_TOKEN', read: 'MOSAIK_SQL_READ_TOKEN' }
 const MAX_CONNECTIONS = 8_192
 /** Time that running requests get after the request to stop, ms. The program closes its network after 1 s. */
 const DRAIN_MS = 900
@@ -37,17 +38,22 @@ export async function prepareSqlServer(
   if (at === undefined) return undefined
   if (groupSecret === undefined)
     throw invalidOption('--sql needs the key of the database; give all replicas the same --group-secret or MOSAIK_CLI_GROUP_SECRET')
-  const tokens = process.env['MOSAIK_SQL_TOKEN']?.split(',').map((text) => text.trim())
-  const token = checkedTokens('MOSAIK_SQL_TOKEN', tokens)
+  const tokens = { write: tokensIn(TOKEN_VARIABLES.write), read: tokensIn(TOKEN_VARIABLES.read) }
+  checkedTokenLists(TOKEN_VARIABLES, tokens)
   // The other commands also run where `node:sqlite` does not.
   const [{ openSql }, { sqlHandler }] = await Promise.all([import('@mosaik/sqlite'), import('@mosaik/sqlite/http')])
   return (network) => {
     const requireTicket = setup?.options?.('sql')?.requireTicket ?? []
     const restore = sqlRestore === undefined ? undefined : { from: sqlRestore }
     const client = openSql(network, { key: groupKey(groupSecret), requireTicket, restore })
-    const server = serverOf(sqlHandler(client, { token }), network)
+    const server = serverOf(sqlHandler(client, { token: tokens.write, readToken: tokens.read }), network)
     return { client, listen: () => listen(server, at), [Symbol.asyncDispose]: () => drain(server, network) }
   }
+}
+
+function tokensIn(variable: string): string[] | undefined {
+  const list = process.env[variable]
+  return list === undefined || list === '' ? undefined : list.split(',').map((text) => text.trim())
 }
 
 function serverOf(handler: RequestListener, { discovery }: Network): Server {

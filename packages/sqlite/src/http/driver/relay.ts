@@ -29,7 +29,8 @@ export class StreamRelay {
 
   constructor(table: StreamTable, functions: Functions, group: string) {
     const { calls, ending } = table.siblings
-    const definition = defineStreamingFunction<Passed, Uint8Array>(`mosaik.sql.http/${group}`)
+    const name = calls.group.isReader === true ? 'mosaik.sql.http.read' : 'mosaik.sql.http'
+    const definition = defineStreamingFunction<Passed, Uint8Array>(`${name}/${group}`)
     const handler = functions.serve(definition, (passed, { signal }) => serve(table, passed, signal))
     const caller = functions.caller(definition)
     this.#table = table

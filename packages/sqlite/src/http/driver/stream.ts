@@ -1,5 +1,6 @@
 import { reasonOfError } from '@mosaik/core/internal'
 import type { Siblings } from '../../sql/driver/client.ts'
+import type { ReadTransaction } from '../../sql/driver/read-transaction.ts'
 import { isRead } from '../../sql/driver/statements.ts'
 import type { OpenTransaction } from '../../sql/driver/transaction.ts'
 import { callTooLarge, exceedsCall } from '../../sql/logic/call-size.ts'
@@ -37,7 +38,7 @@ export class SqlStream {
   hasBeginFailed = false
   isClosed = false
   areKeysOff: boolean
-  transaction: OpenTransaction | undefined
+  transaction: OpenTransaction | ReadTransaction | undefined
   /** The stored texts by their ids. */
   readonly texts: Map<number, string> = new Map()
   /** Whether it stays lost, because its caller has gone or has repeated a request. */
@@ -121,7 +122,7 @@ export class SqlStream {
   async #begin(mode: SqlMode): Promise<void> {
     if (!this.isAutocommit) throw new SqlError(RESULT_CODES.ERROR, 'cannot start a transaction within a transaction')
     try {
-      if (!this.host.isStopping) this.transaction = (await (await this.client()).transaction(mode)) as OpenTransaction
+      if (!this.host.isStopping) this.transaction = (await (await this.client()).transaction(mode)) as OpenTransaction | ReadTransaction
       // Either may have happened while the transaction waited for its turn.
       this.checkUsable()
       if (this.host.isStopping) throw new SqlError(RESULT_CODES.BUSY, STOPPING)

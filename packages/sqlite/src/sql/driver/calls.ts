@@ -7,7 +7,7 @@ import { MigrationBasis } from '../logic/migration-basis.ts'
 import type { IntMode, RowForm } from '../logic/result-sets.ts'
 import { MAX_PLACES } from '../logic/writers.ts'
 import { checkRoomForRows } from './result-room.ts'
-import { type GivenStatement, isRead, parseInputs, type Place } from './statements.ts'
+import { type GivenStatement, isRead, isSavepointStep, parseInputs, type Place } from './statements.ts'
 import type { SqlMode } from '../types.ts'
 import { type Outcome, POLL_MS, type SqlAnswers, type SqlCommand, type SqlQuery, type SqlReply } from '../wire/messages.ts'
 import type { Statement, WriteCommand, Writer } from '../wire/messages.ts'
@@ -77,7 +77,7 @@ export class SqlCalls {
   /** Checks the inputs, and gives each statement its time and seed. */
   statements(inputs: readonly unknown[], mode: SqlMode, place: Place = 'batch'): Statement[] {
     const statements = this.stamped(parseInputs(checkedList(inputs), place).flat())
-    const write = mode === 'read' ? statements.findIndex((one) => !isRead(one) && !/^(?:SAVEPOINT|RELEASE|ROLLBACK)\b/i.test(one.sql)) : -1
+    const write = mode === 'read' ? statements.findIndex((one) => !isRead(one) && !isSavepointStep(one)) : -1
     if (write < 0) return statements
     const note = positionNote(statements[write]?.sql ?? '', write, statements.length)
     throw new SqlError(RESULT_CODES.READONLY, `attempt to write in the mode 'read'; use the mode 'write'${note}`, write)
@@ -146,6 +146,11 @@ export class SqlCalls {
   }
 
   async ask<Query extends SqlQuery>(query: Query, options?: AskOptions): Promise<SqlAnswers[Query['type']]> {
+    return (await this.askAt(query, options)).answer
+  }
+
+  /** Like `ask`, with the log index that the member had applied when it took the query. */
+  async askAt<Query extends SqlQuery>(query: Query, options?: AskOptions): Promise<{ answer: SqlAnswers[Query['type']]; index: number }> {
     const round = query.type === 'read' || query.type === 'try' ? this.basis.onCall() : undefined
     const { result, index } = await this.group.query(encodeQuery(query), options).catch(throwAsSql)
     const answer = convertAnswer('decode', await result) as SqlAnswers[Query['type']]
@@ -154,7 +159,7 @@ export class SqlCalls {
       this.basis.onRead(round, index)
       this.basis.onSeen(index, this.endpoint.clock.monotonic())
     }
-    return answer
+    return { answer, index }
   }
 
   #random(words: number): string {
