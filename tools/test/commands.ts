@@ -98,7 +98,10 @@ export const COMMANDS: readonly Command[] = [
     command,
     elsewhere: "the workspace lacks drizzle-kit, and has the migration that it writes in the example's folder",
   })),
-  { command: 'export MOSAIK_CLI_GROUP_SECRET=$(openssl rand -hex 32)', elsewhere: 'it only sets the key for the next command, which needs a cluster' },
+  {
+    command: 'export MOSAIK_CLI_GROUP_SECRET=$(openssl rand -hex 32)',
+    elsewhere: 'it only sets the key for the next command, which needs a cluster',
+  },
   ...[
     'create secret generic shop --from-literal=network-secret=$(openssl rand -hex 32) --from-literal=sql-key=$MOSAIK_CLI_GROUP_SECRET --from-literal=sql-read-key=$(npx mosaik read-key)',
     'apply -f services.yaml -f statefulset.yaml -f backup.yaml',

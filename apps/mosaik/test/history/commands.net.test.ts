@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite'
 import { format } from 'node:util'
 import { gunzipSync } from 'node:zlib'
 import { silentLogger } from '@mosaik/core'
-import { createNetwork, defineMap, defineSet, groupKey } from '@mosaik/node'
+import { createNetwork, defineMap, defineSet, groupKey, readKeyOf } from '@mosaik/node'
 import { openSql } from '@mosaik/sqlite'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { temporary } from '../../../../packages/sqlite/test/support.ts'
@@ -116,4 +116,17 @@ it('refuses wrong keys, flags and directories', async () => {
   await expect(mosaik(['backup', path('file'), '--follow'])).rejects.toThrow(/file cannot be written/)
   await expect(history('--at', 'latest')).rejects.toThrow('--at and --out need each other')
   await expect(history('--since', 'noon')).rejects.toThrow('--since is "noon"; write a local time like')
+})
+
+it('follows SQLite and several databases with their read keys', async () => {
+  const { network, sql, history, follow, saved } = await startShop()
+  const maps = ['east', 'west'].map((name) => network.database(name, { secret: 'sesame' }).writer(defineMap(`${name} stock`)))
+  await Promise.all(maps.map((map) => map.set('hat', 1)))
+  const secrets = ['east', 'west'].flatMap((name) => ['--collection-secret', readKeyOf(name, 'sesame')])
+  const stop = follow('--group-secret', readKeyOf(groupKey('sesame')), ...secrets)
+  await saved()
+  await Promise.all([sql.execute('DELETE FROM orders'), ...maps.map((map) => map.clear())])
+  await saved()
+  await stop()
+  expect([(await history('--find', 'delete')).length, (await history('--find', 'clear')).length]).toEqual([1, 2])
 })

@@ -10,7 +10,7 @@
  */
 export { askCopy, askOpened, type CopiedCollection, type DatabaseCopy, splitDatabase } from '../database/asking.ts'
 export { holdDatabase, storedCollection } from '../database/database.ts'
-export { databaseKeyOf } from '../database/options.ts'
+export { databaseIdOf, databaseKeyOf } from '../database/options.ts'
 export {
   fetchOutboxCursor,
   type OutboxCursor,
@@ -22,7 +22,7 @@ export {
   type SavedRows,
 } from '../database/outbox-cursors.ts'
 export type { Selection } from '../database/questions.ts'
-export { defineKind, groupKeyOf, storeIdOf } from '../definition.ts'
+export { defineKind, groupKeyOf, mayOpen, storeIdOf } from '../definition.ts'
 export type { CollectionEntry, Downtime, SplitSnapshot } from '../kinds/format.ts'
 export { lifetimesOf } from '../kinds/map/format.ts'
 export { CHARGED_BYTES } from '../kinds/map/logic/bounds.ts'

@@ -1,7 +1,7 @@
 /** The archiver's side of `read-log` and `read-base`. The functions reject like `readGroupState`. */
 import { CloseReasons, createLink, type Endpoint, type GroupId, type Link, MosaikError, type PeerId } from '@mosaik/core'
 import { deadline } from '@mosaik/core/internal'
-import { type GroupKey, secretOf } from '../group-key.ts'
+import { callerSecretOf, type GroupKey } from '../group-key.ts'
 import { errorOf } from '../steer.ts'
 import {
   type BaseHead,
@@ -87,7 +87,7 @@ class HistoryRequest {
     })
     const link = createLink(stream, { clock: endpoint.clock, windowBytes: WINDOW_BYTES, firstMessageMs: 0 })
     const instruction = { group, action, to: undefined }
-    const proof = steerProof(secretOf(key), instruction, { networkId: endpoint.networkId, caller: endpoint.id, member })
+    const proof = steerProof(callerSecretOf(key), instruction, { networkId: endpoint.networkId, caller: endpoint.id, member })
     link.send(encodeSteerRequest({ ...instruction, proof }))
     return new HistoryRequest(link, source)
   }

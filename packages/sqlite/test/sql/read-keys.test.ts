@@ -4,7 +4,7 @@ import { defineMap, groupKey, readKeyOf } from '@mosaik/node'
 import { expect, it } from 'vitest'
 import { DatabaseMachine } from '../../../collections/src/database/machine/machine.ts'
 import { CLIENT_PROTOCOL, type Request } from '../../../raft/src/link/wire.ts'
-import { ASK_PROTOCOL, STEER_PROTOCOL, type SteerRequest } from '../../../raft/src/wire/steering.ts'
+import { ASK_PROTOCOL, DECLARE_PROTOCOL, STEER_PROTOCOL, type SteerRequest } from '../../../raft/src/wire/steering.ts'
 import { hello, openWith, sendRequest, type Target } from '../../../raft/test/group/raw-client.ts'
 import { openSql } from '../../src/index.ts'
 import type { SqlQuery } from '../../src/sql/wire/messages.ts'
@@ -55,7 +55,7 @@ async function sendEverything(target: Target, requests: ReturnType<typeof reques
   for (const [request, outcome] of Object.values(requests)) expect(await sendRequest(target, feed, request), request[0]).toBe(outcome)
   expect(await sendRequest(target, feed, ['of a later release'] as never)).toBe('ReadOnly')
   for (const action of (Object.keys(ACTIONS) as (keyof typeof ACTIONS)[]).filter((each) => !ACTIONS[each]))
-    for (const protocol of [STEER_PROTOCOL, ASK_PROTOCOL, ...(action === 'call' ? [CLIENT_PROTOCOL] : [])])
+    for (const protocol of [STEER_PROTOCOL, ASK_PROTOCOL, DECLARE_PROTOCOL, ...(action === 'call' ? [CLIENT_PROTOCOL] : [])])
       expect((await (await openWith(target, protocol, action)).closed).name, `${action} on ${protocol}`).toBe('ReadOnly')
 }
 
@@ -72,14 +72,14 @@ it('keeps three replicas unchanged by every request under a read key, through a 
     const sql = openSql(network, { key: readKey })
     const secret = readKeyOf('shop', 'sesame')
     const stock = network.database('shop', { secret }).writer(Stock)
-    const revoke = new DatabaseMachine().codecs.command.encode({ method: '~revoke', args: [session.slice(16)] })
+    const renewal = new DatabaseMachine().codecs.command.encode({ method: '~renew', args: [[]] })
     const sqlRequests = requestsOf(
       null,
       cbor().encode(encodeCommand(write)),
       cbor().encode(encodeQuery({ type: 'read', statements })),
       null,
     )
-    const shopRequests = requestsOf([[], []], revoke, [null, null], ['hurry'])
+    const shopRequests = requestsOf([[], []], renewal, [null, null], ['hurry'])
     const logs = () =>
       replicas.map((pod) => [pod.sql.group.leader, pod.sql.group.committed.value, shopOf(pod).group.leader, shopOf(pod).version.index])
 

@@ -1,5 +1,5 @@
 /** Chooses the groups that the archiver follows. They are those that `mosaik backup` would save with the same flags. */
-import { databaseKeyOf, groupKeyOf } from '@mosaik/collections/internal'
+import { databaseIdOf, databaseKeyOf, groupKeyOf, mayOpen } from '@mosaik/collections/internal'
 import type { GroupId } from '@mosaik/core'
 import { groupKey, MosaikError, type PeerId } from '@mosaik/node'
 import type { GroupKey } from '@mosaik/raft'
@@ -131,7 +131,8 @@ export class GroupFinder {
 
   #keysOf({ id, kind, definition }: Candidate): GroupKey[] {
     if (id === undefined || definition === undefined) return this.#options.groupSecrets.map((secret) => groupKey(secret))
-    const secrets = definition.hasSecret ? this.#options.secrets : [undefined]
+    const owner = kind === 'database' ? databaseIdOf(id) : id
+    const secrets = definition.hasSecret ? this.#options.secrets.filter((secret) => mayOpen(owner, secret)) : [undefined]
     return secrets.map((secret) => (kind === 'database' ? databaseKeyOf(id, secret) : groupKeyOf(id, secret)))
   }
 }
