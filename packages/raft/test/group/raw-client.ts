@@ -1,5 +1,5 @@
 /** Speaks to a replica without `GroupClient`, which sends no write under a read key. */
-import { createLink, type Endpoint, type GroupId, type PeerId } from '@mosaik/core'
+import { type CanonicalValue, createLink, type Endpoint, type GroupId, type PeerId } from '@mosaik/core'
 import { callerSecretOf, type GroupKey } from '../../src/group-key.ts'
 import { CLIENT_LINK, joinPieces, PieceSender } from '../../src/link/pieces.ts'
 import { CLIENT_PROTOCOL, type ReplicaFrame, type Request } from '../../src/link/wire.ts'
@@ -21,10 +21,10 @@ export async function openWith({ endpoint, member, group, key }: Target, protoco
   return link
 }
 
-export const hello = (feed): Request => ['hello', MAX_LEVEL, null, null, true, feed, null]
+export const hello = (feed: CanonicalValue): Request => ['hello', MAX_LEVEL, null, null, true, feed, null]
 
 /** Sends a request once the feed has begun. Resolves with the name of the close reason, or with `served` if a later read is answered. */
-export async function sendRequest(target: Target, feed, request: Request): Promise<string> {
+export async function sendRequest(target: Target, feed: CanonicalValue, request: Request): Promise<string> {
   const link = await openWith(target, CLIENT_PROTOCOL, 'use')
   const sender = new PieceSender(link)
   const served = Promise.withResolvers<string>()
