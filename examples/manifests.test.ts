@@ -72,6 +72,28 @@ it('the manifests for SQLite fit their image and each other', () => {
   }
 })
 
+it('the archiver runs alone with the read key, and writes its files where the restore reads them', () => {
+  const [[replicas], [archive, archiver], [backups], [restore]] = ['statefulset', 'archiver', 'backup', 'restore'].map((name) =>
+    all(`${SQL}/kubernetes/${name}`),
+  )
+  const { securityContext, containers } = replicas.spec.template.spec
+  const { metadata, spec: pod } = archiver.spec.template
+  const [container] = pod.containers
+  const claimAt = (path) => {
+    const { name } = container.volumeMounts.find(({ mountPath }) => mountPath === path)
+    return pod.volumes.find((volume) => volume.name === name).persistentVolumeClaim.claimName
+  }
+  expect(archiver.spec).toMatchObject({ replicas: 1, strategy: { type: 'Recreate' }, selector: { matchLabels: metadata.labels } })
+  expect(pod).toMatchObject({
+    securityContext,
+    containers: [{ image: containers[0].image, securityContext: containers[0].securityContext }],
+  })
+  expect(container.env.flatMap(({ valueFrom }) => valueFrom?.secretKeyRef.key ?? [])).toEqual(['network-secret', 'sql-read-key'])
+  expect(claimAt(container.command[2])).toBe(archive.metadata.name)
+  expect(claimAt(container.workingDir)).toBe(backups.metadata.name)
+  expect(restore.spec.template.spec.volumes[0].persistentVolumeClaim.claimName).toBe(backups.metadata.name)
+})
+
 it('Compose gives each role the network of the replicas', () => {
   const { shop, web, worker, 'send-mail': script } = parse(read('compose.yaml'), { merge: true }).services
   for (const { environment } of [shop, web, worker, script]) expect(environment.MOSAIK_BOOTSTRAP).toBe('shop:4001')
