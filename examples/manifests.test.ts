@@ -61,11 +61,13 @@ it('the manifests for SQLite fit their image and each other', () => {
   expect([peers.spec.selector, web.spec.selector]).toEqual([metadata.labels, metadata.labels])
   expect(replica.ports.map(({ name }) => name)).toContain(web.spec.ports[0].targetPort)
   expect(replica.env).toContainEqual({ name: 'HEALTH_PORT', value: `${replica.ports.find(({ name }) => name === 'health').containerPort}` })
-  expect(replica.env).toEqual(expect.arrayContaining(backup.spec.containers[0].env))
+  const [{ env: withFullKey }] = restore.spec.template.spec.containers
+  expect(replica.env).toEqual(expect.arrayContaining(withFullKey))
+  expect(backup.spec.containers[0].env).toEqual(JSON.parse(JSON.stringify(withFullKey).replace('sql-key', 'sql-read-key')))
   for (const { spec: pod } of [backup, restore.spec.template]) {
     expect(pod).toMatchObject({
       securityContext: spec.securityContext,
-      containers: [{ image: replica.image, securityContext: replica.securityContext, env: backup.spec.containers[0].env }],
+      containers: [{ image: replica.image, securityContext: replica.securityContext }],
     })
     expect(pod.volumes[0]).toMatchObject({ name: 'backups', persistentVolumeClaim: { claimName: claim.metadata.name } })
     expect(pod.containers[0].volumeMounts[0]).toMatchObject({ name: 'backups', mountPath: pod.containers[0].workingDir })
