@@ -5,7 +5,7 @@ import { type Database, defineMap, defineStream, defineTopic, type Network } fro
 export async function keepActive(network: Network, db: Database): Promise<never> {
   const Ticks = defineStream<number>('ticks')
   const ticks = network.streams.produce(Ticks)
-  const consumer = network.streams.consume(Ticks)
+  const consumer = network.streams.consume(Ticks, { includeLocal: true })
   const events = db.writer(defineTopic<number>('events'))
   events.consume('billing', () => {})
   const notes = db.writer(defineMap<string, number>('notes'), { copy: false })

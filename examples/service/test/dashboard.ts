@@ -86,6 +86,8 @@ try {
     await eventually(() => checkPanels(network))
   })
   await load.stop()
+  const items = await valuesOf(panels.find(({ title }) => title === 'Items') as Panel, network)
+  assert.ok(Math.min(...items) > 0, `the stream stands still: ${items.join()}`)
   for (const title of ['Nodes down', 'Not ready', 'No leader', 'Failed members', 'Clients offline']) await shows(title, network, 0)
   const acknowledged = load.check(JSON.parse(await send('GET', `${cluster.pick()}/orders`)))
 
