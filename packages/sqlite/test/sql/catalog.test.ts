@@ -112,3 +112,9 @@ it('the catalog has the ROLLBACK clauses that the program wrote', async () => {
   using transaction = await sql.transaction()
   for (const each of [sql, transaction]) expect((await each.execute(read)).rows.map((row) => row.sql)).toEqual(written)
 })
+
+it("a read that joins the catalog returns the user's texts unchanged", async () => {
+  await using sql = openTestSql()
+  await sql.batch(['CREATE TABLE t (a)', ['INSERT INTO t VALUES (?)', ['x /*ROLLBACK as*/ABORT']]])
+  expect((await sql.execute('SELECT a, sql FROM t, sqlite_schema')).rows[0].a).toBe('x /*ROLLBACK as*/ABORT')
+})

@@ -50,9 +50,11 @@ export function translate(calls: SqlCalls, given: readonly Statement[], route: R
 
 const readsKeys = (one: Statement): boolean => isRead(one) && keyNeedOf(one.sql, /^PRAGMA/i.test(one.sql) ? 'pragma' : 'read') === 'shown'
 
+const isDefinition = (value: unknown): value is string => typeof value === 'string' && value.startsWith('CREATE ')
+
 /** Gives a read of the catalog the names of the given statement, and the clauses that the program wrote. */
 function asWritten(result: StatementResult, rewritten: RewrittenRead | undefined): StatementResult {
   if (rewritten === undefined) return result
-  const rows = result.rows.map((row) => row.map((value) => (typeof value === 'string' ? withRollbacks(value) : value)))
+  const rows = result.rows.map((row) => row.map((value) => (isDefinition(value) ? withRollbacks(value) : value)))
   return { ...result, columns: result.columns.map(rewritten.givenName), rows }
 }
