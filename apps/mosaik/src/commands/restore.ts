@@ -182,7 +182,7 @@ async function extract({ options, output, signal }: Run<RestoreFlags>, selected:
   const bytes =
     file === undefined
       ? encodeBackup({ createdAt: createdAt as string, collections, groups, missing })
-      : await extractedBytes(file.path as string, file.saved !== undefined, signal)
+      : await extractedBytes(file.path as string, file.saved, signal)
   await writeFile(bytes, to, { signal })
   const written = file?.saved === undefined ? [...collections, ...groups] : [file.saved]
   for (const each of written) output.value(factsOf(each))
@@ -190,14 +190,14 @@ async function extract({ options, output, signal }: Run<RestoreFlags>, selected:
   createScreen(output, options).note(`${what} extracted to ${outputName(to)}`)
 }
 
-/** A SQLite file that `isUnpacked` from a backup of an earlier version gets the form that a backup has now, with a checksum of its own. */
+/** A SQLite file that was `saved` in a backup of an earlier version gets the form that a backup has now, with a checksum of its own. */
 async function extractedBytes(
   path: string,
-  isUnpacked: boolean,
+  saved: SavedFile | undefined,
   signal: AbortSignal,
 ): Promise<Iterable<Uint8Array> | AsyncIterable<Uint8Array>> {
   if (!(await isDatabaseFile(path))) return createReadStream(path)
-  if (isUnpacked && !hasChecksum(path)) return backupOfFile(path)
+  if (saved !== undefined && !hasChecksum(path)) return backupOfFile(path, saved.group)
   const { verifyBackup } = await loadRestoring()
   await verifyBackup(path, signal)
   return createReadStream(path)

@@ -1,6 +1,6 @@
 /** One backup of a whole service, and its restore. These tests use real files and sockets, because virtual time would outrun gzip. */
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { format } from 'node:util'
@@ -229,6 +229,11 @@ it('keeps a plain SQLite file if no node has a database', async () => {
   await (await node('second')).database('other').writer(Prices).set('cap', 1)
   await network.close()
   await expect.poll(() => mosaik(['ls', 'groups']), { timeout: 20_000 }).toHaveLength(1)
+  expect(await advisedBy(mosaik(['backup', path('shop.db')]))).toEqual(['--exclude', expect.stringMatching(/^[\da-f]{10}$/)])
+  {
+    using edited = new DatabaseSync(path('shop.db'))
+    edited.exec('CREATE TABLE notes (text)') // so that the file no longer names its group
+  }
   expect(await advisedBy(mosaik(['backup', path('shop.db')]))).toEqual(['--exclude', 'sql'])
   expect(ordersIn(path('shop.db'))).toEqual(['hat'])
 })
@@ -273,6 +278,28 @@ it('restores SQLite only into the database that it is from, while that is runnin
   // This file does not know the other database, which may thus be its own under a new key.
   await intoBilling('shop.gz')
   expect(await tables()).toEqual(['orders'])
+})
+
+it('keeps a plain SQLite file if the running database is another one', async () => {
+  const { sql, network, mosaik, path } = await startShop()
+  const only = ['--only', 'sql']
+  await mosaik(['backup', path('shop.db'), ...KEY, ...only])
+  const retired = sql.group.id.slice(0, 10)
+  await sql[Symbol.asyncDispose]()
+  rmSync(path(`first/groups/${sql.group.id}`), { recursive: true })
+  await openSql(network, { key: groupKey('new') }).execute('CREATE TABLE orders (item)')
+  const backup = ['backup', path('shop.db'), '--group-secret', 'new', ...only]
+  await expect(mosaik(backup)).rejects.toThrow(`--exclude ${retired}`)
+  expect(ordersIn(path('shop.db'))).toEqual(['hat'])
+  await mosaik([...backup, '--exclude', retired])
+  expect(ordersIn(path('shop.db'))).toEqual([])
+  await mosaik(backup)
+})
+
+it('warns of a key that it takes for that of an excluded group', async () => {
+  const { mosaik, path, warnings } = await startShop()
+  await mosaik(['backup', path('shop.gz'), ...KEY, '--group-secret', 'down', '--exclude', 'retired'])
+  expect(warnings).toContainEqual(expect.stringContaining('the group of key 2 of --group-secret'))
 })
 
 it('restores a plain file into another running database if --only has its id', async () => {

@@ -77,7 +77,7 @@ export class Replay implements AsyncDisposable {
   }
 
   async finish(): Promise<ReplayResult> {
-    const state = await this.#state.finish(this.#applied)
+    const state = await this.#state.finish(this.#applied, this.#start.groupId)
     const { index } = this.#applied ?? this.#start
     return { index, rulesVersion: this.#applier.rulesVersion, verifiedAt: this.#state.verifiedAt, state }
   }

@@ -1,6 +1,6 @@
 /** What a replay does with a state in memory, and with one on disk. */
 import { join } from 'node:path'
-import { type Clock, MosaikError } from '@mosaik/core'
+import { type Clock, type GroupId, MosaikError } from '@mosaik/core'
 import type { FileWork } from '../disk-machine.ts'
 import type { Applier } from '../driver/apply/applier.ts'
 import { valuesOf } from '../driver/checkpoint/backup.ts'
@@ -30,7 +30,7 @@ export interface ReplayedState {
   onMark(index: Index): void
   onRoot(mark: Index, root: string): void
   /** `last` is undefined if no entry has followed the base. */
-  finish(last: (LogPosition & Cursor) | undefined): Promise<FinalState>
+  finish(last: (LogPosition & Cursor) | undefined, group: GroupId): Promise<FinalState>
 }
 
 export class ReplayedMemory implements ReplayedState {
@@ -127,7 +127,7 @@ export class ReplayedDisk implements ReplayedState {
     if (own !== undefined) this.verifiedAt = verified(mark, own, root)
   }
 
-  async finish(last: (LogPosition & Cursor) | undefined): Promise<FinalState> {
+  async finish(last: (LogPosition & Cursor) | undefined, group: GroupId): Promise<FinalState> {
     const note = encodeNote({
       ...this.#note,
       meta: { ...this.#note.meta, ...last },
@@ -137,7 +137,7 @@ export class ReplayedDisk implements ReplayedState {
     })
     this.disk.checkpoint(note)
     const view = await this.disk.view()
-    return { file: view.backup?.() ?? valuesOf(view) }
+    return { file: view.backup?.(group) ?? valuesOf(view) }
   }
 }
 

@@ -4,14 +4,16 @@
  */
 import { closeSync, openSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
+import type { GroupId } from '@mosaik/core'
+import { ID_BYTES } from '@mosaik/core/internal'
 import { blankedNote } from '@mosaik/raft/internal'
 import { FIRST_TRUNK_AT, FREE_COUNT_AT, SCHEMA_ROOT } from '../logic/b-trees.ts'
 import { FILE_HEADER_BYTES, type Image, PAGE_COUNT_AT, PageReader } from '../logic/page-reader.ts'
 import { withRollbacks } from '../logic/rollback-clauses.ts'
 import { RowEdits, type StoredRow, storedRows } from '../logic/stored-rows.ts'
 import { UnusedBytes } from '../logic/unused-bytes.ts'
-import { CHECKSUM_BYTES, markAsBackup } from './backup-checksum.ts'
-import { imageOfFile } from './files.ts'
+import { CHECKSUM_BYTES, hasChecksum, markAsBackup } from './backup-checksum.ts'
+import { fileBytes, imageOfFile, readAt, withFile } from './files.ts'
 
 /** Size of a piece. It is a multiple of every page size. */
 const PIECE_BYTES = 2 ** 18
@@ -23,13 +25,13 @@ const ENCODING_AT = 56
 const ENCODING = { utf16le: 2, utf16be: 3 } as const
 
 /** Yields the backup of a database that no program has open, and that has no `-wal` file. Throws a `RangeError` for some malformed pages. */
-export function* backupOfFile(path: string): Generator<Uint8Array> {
+export function* backupOfFile(path: string, group?: GroupId): Generator<Uint8Array> {
   using resources = new DisposableStack()
-  yield* backupOfImage(imageOfFile(resources.adopt(openSync(path, 'r'), closeSync)))
+  yield* backupOfImage(imageOfFile(resources.adopt(openSync(path, 'r'), closeSync)), group)
 }
 
 /** Like `backupOfFile`. The backup is only as sound as the image, which the caller must check. */
-export function* backupOfImage(image: Image): Generator<Uint8Array> {
+export function* backupOfImage(image: Image, group: GroupId | undefined): Generator<Uint8Array> {
   const reader = new PageReader(image)
   const schema = storedRows(reader, SCHEMA_ROOT)
   const pages = new BackupPages(reader, schema)
@@ -47,13 +49,21 @@ export function* backupOfImage(image: Image): Generator<Uint8Array> {
   for (let first = 1; first <= pages.count; first += perPiece) {
     const piece = pages.read(first, Math.min(perPiece, pages.count - first + 1))
     const isLast = first + perPiece > pages.count
+    if (isLast && group !== undefined) piece.write(group, piece.length - CHECKSUM_BYTES - ID_BYTES, 'hex')
     sum = crc32(isLast ? piece.subarray(0, -CHECKSUM_BYTES) : piece, sum)
     if (isLast) piece.writeUInt32BE(sum, piece.length - CHECKSUM_BYTES)
     yield first === 1 ? piece.subarray(sent) : piece
   }
 }
 
-/** The pages of a backup. The last one is new: it is the first trunk of the freelist, and has the space for the checksum. */
+/** Returns the id of the group that a backup is from. It is unknown for a file that was edited, or written by 0.14 or another program. */
+export function groupOfBackup(path: string): GroupId | undefined {
+  if (!hasChecksum(path)) return undefined
+  const id = withFile(path, 'r', (fd) => readAt(fd, fileBytes(path) - CHECKSUM_BYTES - ID_BYTES, ID_BYTES))
+  return id.some((byte) => byte !== 0) ? (id.toString('hex') as GroupId) : undefined
+}
+
+/** The pages of a backup. The last one is new: it is the first trunk of the freelist, and has the space for the group's id and the checksum. */
 class BackupPages {
   readonly count: number
   readonly unused: UnusedBytes

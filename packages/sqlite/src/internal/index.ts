@@ -7,7 +7,7 @@ import type * as Machine from '../sql/driver/machine.ts'
 import type * as Restoring from '../sql/restore.ts'
 
 export { hasChecksum } from '../driver/backup-checksum.ts'
-export { backupOfFile } from '../driver/backup-file.ts'
+export { backupOfFile, groupOfBackup } from '../driver/backup-file.ts'
 export { checkedTokenLists } from '../http/driver/tokens.ts'
 export { masked, scriptStepOf, splitStatements, statementKind } from '../logic/sql-text.ts'
 export { QUERY } from '../logic/traits.ts'

@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { type GroupId, shortId, uniqueId } from '@mosaik/core'
 import type { Logger } from '@mosaik/node'
+import { groupOfBackup } from '@mosaik/sqlite/internal'
 import type { NodeState, Overview, StoreState } from '../../monitor/types.ts'
 import { sanitize } from '../../terminal/text.ts'
 import { plural } from '../../terminal/units.ts'
@@ -14,7 +15,7 @@ export interface AbsentGroup extends Candidate {
   readonly failure: Failure
 }
 
-/** What the file has that a backup would replace. A plain SQLite file does not name its group. */
+/** What the file has that a backup would replace. `plain` stands for a SQLite file that does not name its group. */
 export type EarlierContents = readonly Candidate[] | 'plain'
 
 /** Minimum number of digits of a group's id in the path of a store that its node reports. */
@@ -29,7 +30,7 @@ export async function readEarlier(
   const stats = file === '-' ? undefined : await stat(file).catch(() => undefined)
   if (stats?.isFile() !== true || stats.size === 0) return []
   try {
-    if (await isDatabaseFile(file)) return 'plain'
+    if (await isDatabaseFile(file)) return contentsOfPlain(file)
     await using source = createReadStream(file, { signal })
     const backup = await readBackup(source, sanitize(file))
     if ('path' in backup) return 'plain'
@@ -50,6 +51,11 @@ export async function readEarlier(
     logger.warn('the earlier file cannot be read, so the backup is not compared with it: %s', (error as Error).message)
     return []
   }
+}
+
+function contentsOfPlain(file: string): EarlierContents {
+  const group = groupOfBackup(file)
+  return group === undefined ? 'plain' : [{ name: PLAIN_NAME, kind: 'group', group }]
 }
 
 /** Returns the groups with a state that no node has open. One group may appear several times. */
@@ -94,5 +100,7 @@ function ofEarlierFile(saved: Candidate): AbsentGroup {
 
 /** A retired group can have the name of the live one. */
 function titleWithId(candidate: Candidate): string {
-  return candidate.name === undefined ? collectionTitle(candidate) : `${collectionTitle(candidate)} (${shortId(candidate.group)})`
+  const title = collectionTitle(candidate)
+  const id = shortId(candidate.group)
+  return candidate.name === undefined || title.includes(id) ? title : `${title} (${id})`
 }

@@ -20,6 +20,9 @@ export interface KnownGroups {
 type KeyTrial = { readonly secret: string } | 'refused' | 'unknown'
 
 const NO_GROUP = 'it fits no running group, so the members of its group may all be down; start them, or do not pass that key'
+const NO_NAMESAKE = `${NO_GROUP}. If its group has none of the names in --only, pass --only the ids of the groups instead`
+const EXCUSED =
+  'that key fits no running group, and is taken for that of a group which is excluded or does not respond; if it is not, its group is down'
 const NO_COLLECTION = 'it fits no running database or collection, whose members may all be down; start them, or do not pass that secret'
 
 /** Returns a failure for each key that fits no group, unless it may be the key of a group that the filter leaves out. */
@@ -35,13 +38,15 @@ export async function spareKeys(client: NetworkClient, { own, others }: KnownGro
   const unknownWords = exclude.filter((word) => ![...own, ...others].some((each) => matches(each, word)))
   let untried = leftOut.size + unknownWords.length
   for (const group of own) {
-    if (spare.size <= untried) break
+    if (spare.size === 0) break
     const trial = await tryKeys(client, group, options)
     if (trial === 'unknown') untried++
     else if (trial !== 'refused') spare.delete(trial.secret)
   }
-  if (spare.size <= untried) return []
-  return Array.from(spare, (secret) => ({ title: `key ${groupSecrets.indexOf(secret) + 1} of --group-secret`, reason: NO_GROUP }))
+  const titles = Array.from(spare, (secret) => `key ${groupSecrets.indexOf(secret) + 1} of --group-secret`)
+  if (spare.size > untried) return titles.map((title) => ({ title, reason: only.length === 0 ? NO_GROUP : NO_NAMESAKE }))
+  for (const title of titles) options.onLeftOut?.(`the group of ${title}`, EXCUSED)
+  return []
 }
 
 /**

@@ -33,7 +33,7 @@ export async function saveBackup(
   const view = await member.snapshots.openBackup(limits)
   try {
     // A file with the unchanged bytes of the state shows any damage by itself.
-    const pieces = view.backup === undefined ? valuesOf(view) : whileVerified(view, view.backup(), limits.signal)
+    const pieces = view.backup === undefined ? valuesOf(view) : whileVerified(view, view.backup(member.env.groupId), limits.signal)
     const bytes = await writeWhole(disk.realFiles ?? disk, to, pieces, { id: member.newId(), signal: limits.signal, verify: view.verify })
     return { index: view.head.index, bytes }
   } catch (cause) {
