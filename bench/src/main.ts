@@ -12,6 +12,7 @@ import { quick } from './quick/quick.ts'
 import { adapters } from './rows/adapters.ts'
 import { bullmqBench } from './rows/bullmq.ts'
 import { clients } from './rows/clients.ts'
+import { continuousBackup, recovery } from './rows/continuous-backup.ts'
 import { coordination } from './rows/coordination.ts'
 import { drizzle } from './rows/drizzle.ts'
 import { functions } from './rows/functions.ts'
@@ -61,6 +62,8 @@ const TABLES = [
   'drizzle',
   'outbox',
   'http',
+  'continuous',
+  'recovery',
   'functions',
   'coordination',
   'network size',
@@ -85,6 +88,8 @@ const allBenches: readonly Bench[] = [
   drizzle,
   outbox,
   sqlHttp,
+  continuousBackup,
+  recovery,
   functions,
   coordination,
   networkSize,

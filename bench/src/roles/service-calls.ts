@@ -1,6 +1,6 @@
 /** The calls of a service, on each system that the benchmark compares. bench/README.md describes them. */
-import { randomUUID } from 'node:crypto'
-import { createNetwork, defineMap, defineWorkQueue } from '@mosaik/node'
+import { randomBytes, randomInt, randomUUID } from 'node:crypto'
+import { createNetwork, defineMap, defineWorkQueue, groupKey, type Network } from '@mosaik/node'
 import type { Redis } from 'ioredis'
 import { EtcdClient } from '../peers/etcd-client.ts'
 import { startBareReplica } from './bare-replica.ts'
@@ -14,6 +14,8 @@ export interface ServiceOptions {
   /** The ports of all replicas or servers, with this process's own first. */
   readonly ports: readonly [number, ...number[]]
   readonly dataDir: string | false
+  /** For `openSql`: the file from which the database starts, and the number of its rows. */
+  readonly database?: { readonly file: string; readonly rows: number }
 }
 
 interface Order {
@@ -21,12 +23,17 @@ interface Order {
   readonly quantity: number
 }
 
+export const NETWORK_SECRET = 'the secret of the benchmark, which runs on loopback'
+export const SQL_KEY = 'bench'
 const CONCURRENCY = 64
 const EXCHANGE = `if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
   redis.call('SET', KEYS[1], ARGV[2]) redis.call('LPUSH', KEYS[2], ARGV[3]) return 1`
 
-export const SYSTEMS: Readonly<Record<'Mosaik' | 'etcd' | 'Redis' | 'Redis + 2' | 'bare', (options: ServiceOptions) => Promise<Calls>>> = {
+export const SYSTEMS: Readonly<
+  Record<'Mosaik' | 'openSql' | 'etcd' | 'Redis' | 'Redis + 2' | 'bare', (options: ServiceOptions) => Promise<Calls>>
+> = {
   Mosaik: mosaik,
+  openSql: sqlite,
   etcd,
   Redis: redis,
   'Redis + 2': redis,
@@ -46,10 +53,14 @@ export function orderOf(id: string): Order {
 const changed = (order: Order): Order => ({ ...order, quantity: order.quantity + 1 })
 const changedText = (text: string): string => JSON.stringify(changed(JSON.parse(text) as Order))
 
-async function mosaik({ ports, dataDir }: ServiceOptions): Promise<Calls> {
+function networkOf({ ports, dataDir }: ServiceOptions): Promise<Network> {
   const [listen, ...bootstrap] = ports.map((port) => `127.0.0.1:${port}`)
-  const secret = 'the secret of the benchmark, which runs on loopback'
-  const network = await createNetwork('bench', { listen: [listen as string], bootstrap, secret, replicas: 3, dataDir })
+  return createNetwork('bench', { listen: [listen as string], bootstrap, secret: NETWORK_SECRET, replicas: ports.length, dataDir })
+}
+
+async function mosaik(options: ServiceOptions): Promise<Calls> {
+  const { ports } = options
+  const network = await networkOf(options)
   const db = network.database('shop')
   const [orders, counts] = [db.writer(defineMap<string, Order>('orders')), db.writer(defineMap<string, number>('counts'))]
   const [receipts, rewards] = [db.writer(defineWorkQueue<string>('receipts')), db.writer(defineWorkQueue<string>('rewards'))]
@@ -69,6 +80,19 @@ async function mosaik({ ports, dataDir }: ServiceOptions): Promise<Calls> {
     job: async (key) => rewards.result((await rewards.add(key)).id),
     hotCount: async () => (await counts.fetch('hot')) ?? 0,
     dropJobs: async () => void (await db.drop('receipts')),
+  }
+}
+
+/** Its `set` overwrites a random row with 1 000 random hexadecimal digits. */
+async function sqlite(options: ServiceOptions): Promise<Calls> {
+  if (options.database === undefined) throw new Error('the system openSql needs the option database')
+  const { file, rows } = options.database
+  const { openSql } = await import('@mosaik/sqlite')
+  const network = await networkOf(options)
+  const sql = openSql(network, { key: groupKey(SQL_KEY), restore: { from: file } })
+  await network.ready()
+  return {
+    set: () => sql.execute('UPDATE documents SET body = ? WHERE id = ?', [randomBytes(500).toString('hex'), randomInt(1, rows + 1)]),
   }
 }
 
