@@ -3,6 +3,7 @@ import { cbor } from '@mosaik/core'
 import { defineMap, groupKey, readKeyOf } from '@mosaik/node'
 import { expect, it } from 'vitest'
 import { DatabaseMachine } from '../../../collections/src/database/machine/machine.ts'
+import { addressText } from '../../../collections/src/database/machine/slots.ts'
 import { CLIENT_PROTOCOL, type Request } from '../../../raft/src/link/wire.ts'
 import { ASK_PROTOCOL, DECLARE_PROTOCOL, STEER_PROTOCOL, type SteerRequest } from '../../../raft/src/wire/steering.ts'
 import { hello, openWith, sendRequest, type Target } from '../../../raft/test/group/raw-client.ts'
@@ -136,5 +137,29 @@ it("gives a reader's transaction one state, and delays no writer", { tags: ['slo
     expect(await column(next, 'SELECT v FROM b')).toEqual([2])
     await writing.batch(['UPDATE a SET v = 3', 'UPDATE b SET v = 3'])
     expect([await codeOf(next.execute('SELECT v FROM b')), await codeOf(next.commit())]).toEqual(['SQLITE_BUSY', 'SQLITE_BUSY'])
+  }),
+)
+
+it("ends the link of a reader whose notice is malformed, and keeps applying the writers' commands", { tags: ['slow'] }, () =>
+  withPods(async ({ start, wait }) => {
+    const [replica, reader] = await start(1)
+    const shop = replica.network.database('shop', { secret: 'sesame' })
+    const stock = shop.writer(Stock)
+    await stock.insert('nails', 5)
+    const { endpoint } = reader.network.discovery
+    const target = { endpoint, member: replica.network.local.id, group: shop.group.id, key: groupKey(readKeyOf('shop', 'sesame')) }
+    const address = addressText({ name: 'stock', version: undefined, kind: 'map', capacity: undefined })
+    expect(await sendRequest(target, [[], []], ['tell', ['excerpt', 1, address, ['nails'], 0]])).toBe('served')
+    for (const notice of [['excerpt', 1, address, [null], 0], ['copy', 1, 5], ['follow', 1, 'nails', [], 0], 7]) {
+      expect(await sendRequest(target, [[], []], ['tell', notice])).toBe('ProtocolViolation')
+      for (const feed of [
+        [[notice], []],
+        [[], [notice]],
+      ])
+        expect(await sendRequest(target, feed, ['ping', 1])).toBe('ProtocolViolation')
+    }
+    await wait(10_000)
+    await stock.clear()
+    expect(stock.size).toBe(0)
   }),
 )
