@@ -69,6 +69,11 @@ export function actionRefusal(action: number, [first, second]: (string | null)[]
   return own === undefined ? undefined : refused(`changing ${own}`, RESERVED)
 }
 
+export function tokenizerRefusal(action: number, names: readonly (string | null)[], traits: Traits): Error | undefined {
+  if (action !== sqlite.constants.SQLITE_FUNCTION || names[1] !== 'fts3_tokenizer' || !traits.refusesTokenizers) return undefined
+  return refused('fts3_tokenizer()', "it would change the tokenizers of one member's connection; use a built-in tokenizer")
+}
+
 /** The authorizer does not see the new name of a table. */
 export function checkRename(statement: string): void {
   const name = newTableName(statement)

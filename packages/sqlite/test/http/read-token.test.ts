@@ -44,6 +44,7 @@ const DISGUISES: ((sql: string) => string)[] = [
   (sql) => `WITH a AS (SELECT 1) ${sql}`,
   (sql) => `WITH "SELECT" AS (SELECT ')') ${sql}`,
   (sql) => `WITH a AS (${sql}) SELECT * FROM a`,
+  (sql) => `WITH "_mosaik a" AS (${sql}) SELECT * FROM "_mosaik a"`,
   (sql) => `/* SELECT */ ${sql.toLowerCase()}`,
   (sql) => `-- SELECT\n;${sql.replaceAll(' ', '/**/')}`,
   (sql) => `SELECT 1; ${sql}`,
