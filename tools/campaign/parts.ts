@@ -61,6 +61,7 @@ export const PARTS: readonly Part[] = [
   world('pressure', 3),
   world('bullmq', 2),
   world('sql', 1),
+  world('history', 1),
   {
     name: 'explorer',
     least: 20,
@@ -88,7 +89,7 @@ export const PARTS: readonly Part[] = [
   {
     name: 'soak',
     least: 300,
-    weight: 75,
+    weight: 76,
     command: (seconds) => node('packages/node/test/soak/main.ts', { minutes: Math.floor(seconds / 60) }),
     covered: /^(\d+ minutes: .+)$/m,
   },

@@ -4,6 +4,7 @@ export type WorldName =
   | 'database'
   | 'functions'
   | 'groups'
+  | 'history'
   | 'jobs'
   | 'locks'
   | 'map'

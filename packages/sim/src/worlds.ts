@@ -26,6 +26,8 @@ export const WORLDS: Readonly<Record<WorldName, (seed: string, options?: RunOpti
   database: (seed, options) => (hasRestores(seed) ? runRestoreSeed : seedRunnerOf(DATABASE_WORLD))(seed, options),
   functions: (seed, options) => (hasFirewalls(seed) ? runFirewalledCalls : runFunctionsSeed)(seed, options),
   groups: runGroupsSeed,
+  // This world loads the command line's sources, which no other one needs.
+  history: async (seed, options) => (await import('./history/run-seed.ts')).runHistorySeed(seed, options),
   jobs: seedRunnerOf(JOBS_WORLD),
   locks: seedRunnerOf(LOCKS_WORLD),
   map: seedRunnerOf(MAP_WORLD),

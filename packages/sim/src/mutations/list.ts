@@ -7,6 +7,7 @@ import { JOBS_FAULTS, LOCKS_FAULTS, MAP_FAULTS, TOPIC_FAULTS } from './coordinat
 import { DATABASE_FAULTS } from './database.ts'
 import { FUNCTIONS_FAULTS } from './functions.ts'
 import { GROUPS_FAULTS } from './groups.ts'
+import { HISTORY_FAULTS } from './history.ts'
 import type { Mutation } from './mutation.ts'
 import { NETWORK_FAULTS } from './network.ts'
 import { OPERATIONS_FAULTS } from './operations.ts'
@@ -28,5 +29,6 @@ export const MUTATIONS: readonly Mutation[] = [
   ...JOBS_FAULTS.map((fault) => ({ ...fault, world: 'jobs' as const })),
   ...TOPIC_FAULTS.map((fault) => ({ ...fault, world: 'topic' as const })),
   ...PRESSURE_FAULTS.map((fault) => ({ ...fault, world: 'pressure' as const, from: 1_001 })),
+  ...HISTORY_FAULTS.map((fault) => ({ ...fault, world: 'history' as const })),
   ...CLIENT_MUTATIONS.map((mutation) => ({ ...mutation, from: FIRST_CLIENT_SEED })),
 ]

@@ -24,6 +24,7 @@ const SEARCH: Readonly<Record<WorldName, number>> = {
   pressure: 100,
   releases: 100,
   sql: 40,
+  history: 20,
   functions: 20,
   database: 60,
   bullmq: 60,

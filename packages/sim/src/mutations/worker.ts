@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url'
 import { parentPort, workerData } from 'node:worker_threads'
 import type { SeedRequest } from '../campaign.ts'
 import { editsOf, mutate, urlOf } from './mutation.ts'
-import type { Fault } from './mutation.ts'
+import type { Mutation } from './mutation.ts'
 
-const fault = workerData as Fault | undefined
+const fault = workerData as Mutation | undefined
 const edits = fault === undefined ? [] : editsOf(fault)
 const unapplied = new Set(edits)
 
@@ -34,6 +34,7 @@ if (fault !== undefined) {
 }
 
 const { WORLDS } = await import('../worlds.ts')
+if (fault?.world === 'history') await import('../history/run-seed.ts') // `WORLDS` loads it only at its first seed
 if (fault === undefined) flushCompileCache()
 for (const { file } of unapplied) throw new Error(`the simulator does not load ${file}; run Node with --conditions=@mosaik/source`)
 

@@ -34,6 +34,7 @@ const SAMPLES: Partial<Record<WorldName, number[]>> = {
   bullmq: [22, 45],
   pressure: [1005, 1009],
   sql: [2, 3],
+  history: [3],
   network: [20002, 20003], // firewalls
   functions: [20002, 20003], // firewalls
 }
@@ -82,8 +83,8 @@ const FIRST_FLEETS = Array.from({ length: sized(0, 80) }, (_, i) => FIRST_FLEET_
 const FIRST_ISSUERS = Array.from({ length: sized(0, 20) }, (_, i) => 900 + i)
 /** Seeds that keep their collections in a database. The first and every second one also place orders. */
 const FIRST_IN_DATABASES = Array.from({ length: sized(1, 10) }, (_, i) => 1_003 + 2 * i)
-/** The worlds that have no collections, or only a database. */
-export const WITH_ONE_FORM = new Set(['bullmq', 'database', 'functions', 'groups', 'network', 'sql'])
+/** The worlds that have no collections, only a database, or both forms in each seed. */
+export const WITH_ONE_FORM = new Set(['bullmq', 'database', 'functions', 'groups', 'history', 'network', 'sql'])
 
 export const GATHERED = ['bursts', 'calls gathered', 'reads gathered']
 
