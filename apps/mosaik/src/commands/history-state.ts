@@ -25,7 +25,8 @@ export async function writeState(run: Run, history: History, { at, out, machines
   const { output, signal } = run
   checkBinaryOutput(out, output)
   const machineNamed = machines === undefined ? undefined : await loadMachines(machines)
-  const moment = await (at.toLowerCase() === 'latest' ? newestState(history) : momentAt(history, timeOf('--at', at)))
+  const warn = (text: string): void => run.logger.warn('%s', text)
+  const moment = await (at.toLowerCase() === 'latest' ? newestState(history, warn) : momentAt(history, timeOf('--at', at)))
   status.note(`the chosen moment is ${bothZones(moment.to)}`)
 
   using scratch = new Scratch()

@@ -11,7 +11,7 @@ import { utcText } from '../data/history/logic/times.ts'
 import { invalidOption } from '../errors.ts'
 import { createScreen, outputDrained } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
-import { formatDuration } from '../terminal/units.ts'
+import { formatBytes, formatDuration } from '../terminal/units.ts'
 import { durationFlag } from './actions.ts'
 import { failIfStopped, filterFlags } from './backup-shared.ts'
 import { bothZones, createStatus, type Status, timeOf } from './history-shared.ts'
@@ -62,7 +62,11 @@ async function read(run: Run<HistoryFlags>): Promise<void> {
     damaged.add(log)
   }
   const onLog = (time: number): void => status.show(`reading the log of ${utcText(time)}`)
-  const opened = await History.open({ disk: systemDisk, directory, only, exclude, signal, onLog, onDamaged })
+  const showCheck = (name: string, done: number, total: number): void =>
+    status.show(`checking ${name}.gz: ${formatBytes(done)} of ${formatBytes(total)}`)
+  // A replay reads its bases anyway, and a search needs none.
+  const onCheckingBase = at === undefined && find === undefined ? showCheck : undefined
+  const opened = await History.open({ disk: systemDisk, directory, only, exclude, signal, onLog, onDamaged, onCheckingBase })
   if (at !== undefined && out !== undefined) return await writeState(run, opened, { at, out, machines }, status)
   if (maxLag !== undefined) return await checkLag(run, opened, maxLag, status)
   if (find !== undefined) return await listWrites(run, findWrites(opened, find, since, until), status)

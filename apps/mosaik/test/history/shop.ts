@@ -42,7 +42,7 @@ export async function inShop(program: Program, story: (shop: Shop) => Promise<vo
     for (const { network } of shop.pods) await network.ready()
     await story(shop)
   }
-  await world.run(play, { within: '6h' })
+  await world.run(play, { within: '30m' })
 }
 
 class Shop {

@@ -39,7 +39,9 @@ export async function serveLog(link: Link, member: GroupMember): Promise<void> {
     const [hasBase] = await receive()
     await strongRead()
     await deadline(clock, SILENCE_MS, () => feed.confirm(), silent)
-    if (hasBase === 1 && !feed.hasEnded) metrics.count('history.reads')
+    if (hasBase !== 1 || feed.hasEnded) continue
+    metrics.count('history.reads')
+    metrics.backedUp()
   }
 }
 

@@ -4,7 +4,7 @@ import type { CollectionFilter } from '../../backup/selection.ts'
 import { type BaseOrProblem, Continuity, selectedIn, type Verdict } from '../logic/moments.ts'
 import { epochIn, logAt, logsAmong, stampOf, timeIn } from '../wire/names.ts'
 import type { DecodedRound, GroupRound } from '../wire/rounds.ts'
-import { readDescription } from './base-files.ts'
+import { readBaseBytes, readDescription } from './base-files.ts'
 import type { Place } from './files.ts'
 import { readLogFile } from './log-files.ts'
 
@@ -14,6 +14,8 @@ export interface ReaderOptions extends Place, CollectionFilter {
   readonly onLog?: (time: number) => void
   /** Called for a finished log that is damaged or cut short. Its earlier rounds still count. */
   readonly onDamaged?: (log: string) => void
+  /** If set, each base is read to find damage, and this is called with the progress. Otherwise only a replay finds damage within a base. */
+  readonly onCheckingBase?: ((name: string, bytes: number, total: number) => void) | undefined
 }
 
 export interface StoredRound extends DecodedRound {
@@ -77,8 +79,7 @@ export class History {
       const selected = selectedIn(round, this.options)
       const known = bases
       bases = new Map()
-      for (const { base } of selected.flatMap(({ parts }) => parts))
-        bases.set(base, known.get(base) ?? (await readDescription(this.options, base)))
+      for (const { base } of selected.flatMap(({ parts }) => parts)) bases.set(base, known.get(base) ?? (await this.#base(base)))
       yield { ...round, selected, ...continuity.pass(selected, this.logs[round.log] as string, bases) }
     }
   }
@@ -108,5 +109,23 @@ export class History {
     const first = logs.findIndex((log, at) => mayReach(log, logs[at + 1]))
     const last = logs.findLastIndex((log) => timeIn(log) <= until)
     if (first <= last) yield* this.judged(await this.startFor(first), last, onDamaged)
+  }
+
+  async #base(name: string): Promise<BaseOrProblem> {
+    const { signal, onCheckingBase } = this.options
+    const base = await readDescription(this.options, name)
+    if ('problem' in base || onCheckingBase === undefined) return base
+    try {
+      let done = 0
+      for await (const { length } of readBaseBytes(this.options, base)) {
+        signal.throwIfAborted()
+        done += length
+        onCheckingBase(name, done, base.bytes)
+      }
+      return base
+    } catch (error) {
+      if (!MosaikError.is(error, 'ERR_INVALID_DATUM')) throw error
+      return { problem: `the file ${name}.gz is damaged`, isAbsent: false }
+    }
   }
 }

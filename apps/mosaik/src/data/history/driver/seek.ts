@@ -50,9 +50,13 @@ export async function latestMoment(history: History): Promise<{ moment: JudgedRo
 }
 
 /** Like `latestMoment`, but rejects if that would give up newer data of some groups because another one is missing. */
-export async function newestState(history: History): Promise<JudgedRound> {
-  const { moment, partial } = await latestMoment(history)
-  if (partial.epoch === moment.epoch && partial.to - moment.to <= MOMENT_MS) return moment
+export async function newestState(history: History, warn?: (text: string) => void): Promise<JudgedRound> {
+  const { moment, partial, last } = await latestMoment(history)
+  const isNear = ({ epoch, to }: JudgedRound): boolean => epoch === moment.epoch && to - moment.to <= MOMENT_MS
+  if (isNear(partial)) {
+    if (!isNear(last)) warn?.(`the archiver ran until ${utcText(last.to)}, but its last round is no moment${explain(last)}`)
+    return moment
+  }
   const message = `the last moment with all groups is ${utcText(moment.to)}, which you can pass to --at. Some groups reach up to ${utcText(partial.to)}`
   throw new MosaikError('ERR_NOT_FOUND', message + explain(partial))
 }

@@ -8,7 +8,7 @@ export interface Span {
   /** The ends of its first and of its last moment. */
   readonly from: number
   readonly to: number
-  /** The reasons for the gap before it. Empty for the first span. */
+  /** The reasons for the gap before it. The first span has only the damaged files. */
   readonly gapBefore: readonly string[]
 }
 
@@ -24,9 +24,13 @@ export class Coverage {
   #lastRound: Timed | undefined
   /** What has been wrong since the last moment: for each group its first problem, and damaged files. */
   readonly #reasons = new Map<string, string>()
+  /** The damage before the first moment. Other reasons are normal there, since `--keep` has deleted the bases of those rounds. */
+  readonly #damage = new Set<string>()
 
   onDamaged(log: string): void {
-    this.#reasons.set(log, `the file ${log} is damaged or cut short`)
+    const reason = `the file ${log} is damaged or cut short`
+    this.#reasons.set(log, reason)
+    if (this.#span === undefined) this.#damage.add(reason)
   }
 
   /** Returns the span that this round has ended, if any. */
@@ -36,6 +40,7 @@ export class Coverage {
     if (previous !== undefined && round.epoch !== previous.epoch) this.#reasons.set(STEPPED_BACK, STEPPED_BACK)
     else if (previous !== undefined && round.from - previous.to > MOMENT_MS) this.#reasons.set(NO_ROUNDS, NO_ROUNDS)
     for (const each of verdict.missing) this.#reasons.getOrInsert(each.subject.group, describeMissing(each))
+    if (this.#span === undefined) for (const each of verdict.missing) if (each.isDamaged) this.#damage.add(describeMissing(each))
     if (!isMoment(verdict)) return undefined
 
     const span = this.#span
@@ -47,7 +52,7 @@ export class Coverage {
       this.#span = { ...span, to: round.to }
       return undefined
     }
-    this.#span = { from: round.to, to: round.to, gapBefore: span === undefined ? [] : reasons }
+    this.#span = { from: round.to, to: round.to, gapBefore: span === undefined ? [...this.#damage] : reasons }
     return span
   }
 

@@ -19,6 +19,8 @@ export interface Restorable {
 export interface Missing {
   readonly subject: Candidate
   readonly problem: string
+  /** Whether a base's description is there, but the base cannot be used. */
+  readonly isDamaged: boolean
 }
 
 export interface Verdict {
@@ -71,14 +73,16 @@ export class Continuity {
 
   #stateOf({ subject, parts, problem }: GroupRound, bases: ReadonlyMap<string, BaseOrProblem>): Restorable | Missing {
     let why = problem
+    let isDamaged = false
     // The newest base needs the shortest replay.
     for (const part of parts.toReversed().filter(({ isConfirmed }) => isConfirmed === true)) {
       const base = bases.get(part.base) as BaseOrProblem
       const reached = this.#reached.get(part.base)
+      isDamaged ||= 'problem' in base && !base.isAbsent
       if ('problem' in base) why = base.isAbsent ? (problem ?? base.problem) : base.problem
       else if (typeof reached === 'string') why = reached
       else if (part.index >= base.index) return { subject, base, part }
     }
-    return { subject, problem: why ?? 'its copy was under way' }
+    return { subject, problem: why ?? 'its copy was under way', isDamaged }
   }
 }

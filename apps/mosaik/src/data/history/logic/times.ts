@@ -8,6 +8,7 @@ const ZONE = String.raw`(?<utc>z|utc|gmt)?(?:(?<sign>[+-])(?<zoneHour>\d\d?)(?::
 const DATE_AND_TIME = new RegExp(String.raw`^(?:(?:${DAY})(?:t| +))?${TIME} *${ZONE}$`)
 const MINUTE_MS = 60_000
 const DAY_MS = 86_400_000
+const NO_SUCH_TIME = { problem: 'there is no such date or time' }
 
 /** A time in ms since 1970, or why the text is none. */
 export type ParsedTime = { readonly ms: number } | { readonly problem: string }
@@ -16,7 +17,10 @@ export type ParsedTime = { readonly ms: number } | { readonly problem: string }
 export function parseTime(text: string, now: number): ParsedTime {
   const typed = text.trim().toLowerCase()
   const duration = AGO.exec(typed)?.[1]
-  if (duration !== undefined) return { ms: Math.floor(now - toMs(duration as Duration)) }
+  if (duration !== undefined) {
+    const ms = Math.floor(now - toMs(duration as Duration))
+    return ms < 0 ? NO_SUCH_TIME : { ms }
+  }
   const fields = DATE_AND_TIME.exec(/^\d{4}-\d\d-\d\d$/.test(typed) ? `${typed} 00:00` : typed)?.groups
   if (fields === undefined)
     return {
@@ -30,7 +34,7 @@ export function parseTime(text: string, now: number): ParsedTime {
   const iso = `${day}T${hour.padStart(2, '0')}:${minute}:${second}.${fraction.padEnd(3, '0').slice(0, 3)}Z`
   const onClock = Date.parse(iso)
   // `Date.parse` would turn February 30 into a day of March.
-  if (Number.isNaN(onClock) || utcText(onClock) !== iso) return { problem: 'there is no such date or time' }
+  if (Number.isNaN(onClock) || utcText(onClock) !== iso) return NO_SUCH_TIME
   return zone === undefined ? fromLocal(onClock) : { ms: onClock - zone }
 }
 
