@@ -150,7 +150,13 @@ it("ends the link of a reader whose notice is malformed, and keeps applying the 
     const target = { endpoint, member: replica.network.local.id, group: shop.group.id, key: groupKey(readKeyOf('shop', 'sesame')) }
     const address = addressText({ name: 'stock', version: undefined, kind: 'map', capacity: undefined })
     expect(await sendRequest(target, [[], []], ['tell', ['excerpt', 1, address, ['nails'], 0]])).toBe('served')
-    for (const notice of [['excerpt', 1, address, [null], 0], ['copy', 1, 5], ['follow', 1, 'nails', [], 0], 7]) {
+    for (const notice of [
+      ['excerpt', 1, address, [null], 0],
+      ['copy', 1, 5],
+      ['copy', 1, 'x'.repeat(10_000)],
+      ['follow', 1, 'nails', [], 0],
+      7,
+    ]) {
       expect(await sendRequest(target, [[], []], ['tell', notice])).toBe('ProtocolViolation')
       for (const feed of [
         [[notice], []],
@@ -158,6 +164,8 @@ it("ends the link of a reader whose notice is malformed, and keeps applying the 
       ])
         expect(await sendRequest(target, feed, ['ping', 1])).toBe('ProtocolViolation')
     }
+    const twins = [' stock', ' other'].map((identity) => ['copy', 1, identity])
+    expect(await sendRequest(target, [twins, []], ['ping', 1])).toBe('ProtocolViolation')
     await wait(10_000)
     await stock.clear()
     expect(stock.size).toBe(0)

@@ -4,14 +4,18 @@ import type { FeedHello, Notice } from './records.ts'
 
 type Test = (value: unknown) => boolean
 
+/** Longest name or address of a collection, in characters. No valid one comes near it, and a note between members can carry it. */
+const MAX_ADDRESS = 8_192
+
 const isText: Test = (value) => typeof value === 'string'
+const isAddress: Test = (value) => typeof value === 'string' && value.length <= MAX_ADDRESS
 const areTexts: Test = (value) => Array.isArray(value) && value.every(isText)
 
 /** The fields of each notice after its type. */
 const FIELDS = new Map<unknown, readonly Test[]>(
   Object.entries({
-    copy: [Number.isSafeInteger, isText],
-    excerpt: [Number.isSafeInteger, isText, areTexts, Number.isSafeInteger],
+    copy: [Number.isSafeInteger, isAddress],
+    excerpt: [Number.isSafeInteger, isAddress, areTexts, Number.isSafeInteger],
     follow: [Number.isSafeInteger, areTexts, areTexts, Number.isSafeInteger],
     end: [Number.isSafeInteger],
     hurry: [],
@@ -31,6 +35,7 @@ export function checkedHello(given: CanonicalValue): FeedHello {
   const [complete, others] = Array.isArray(given) ? given : []
   if (!Array.isArray(complete) || !Array.isArray(others)) throw malformed('hello')
   if (complete.some((each) => checkedNotice(each)[0] !== 'copy')) throw malformed('hello')
+  if (new Set(complete.map(([, id]: readonly unknown[]) => id)).size < complete.length) throw malformed('hello')
   return [complete as FeedHello[0], others.map(checkedNotice)]
 }
 
