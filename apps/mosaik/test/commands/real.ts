@@ -55,6 +55,15 @@ export const REAL: Readonly<Record<string, Case>> = {
     expect(readdirSync(directory).toSorted()).toEqual(['shop.gz', 'shop.gz.incomplete'])
     await expect(mosaik(['restore', `${file}.incomplete`, '--check'])).rejects.toMatchObject({ code: 'ERR_INCOMPLETE' })
   },
+  async history({ node, mosaik, background }, directory) {
+    await opened(SAMPLES['map']!, await node('ann'), 'full')
+    const history = join(directory, 'history')
+    const file = join(directory, 'then.gz')
+    await using _archiver = background(`backup ${history} --follow`)
+    await vi.waitFor(() => mosaik(['history', history, '--max-lag', '1m']), { timeout: 60_000, interval: 200 })
+    await mosaik(['history', history, '--at', 'latest', '--out', file])
+    expect(await mosaik(['restore', file, '--check'])).toMatchObject([{ name: 'it', kind: 'map', entries: 1 }])
+  },
   async restore({ node, mosaik }, directory) {
     const { content } = await opened(SAMPLES['map']!, await node('ann'), 'full')
     const file = join(directory, 'shop.gz')
