@@ -15,6 +15,13 @@ export function timeOf(flag: string, text: string): number {
   return time.ms
 }
 
+/** It is no error, because the archiver's clock may be ahead of this host's. */
+export function warnIfFuture({ logger }: Run, flag: string, time: number): void {
+  if (time <= systemClock.now()) return
+  const advice = 'a time without a zone is local, and one without a date is of today, unless you write "yesterday 14:02"'
+  logger.warn('%s is %s, which is in the future; %s', flag, bothZones(time), advice)
+}
+
 export function bothZones(ms: number): string {
   return `${utcText(ms)} (local time ${localText(ms)})`
 }

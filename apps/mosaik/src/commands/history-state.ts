@@ -13,7 +13,7 @@ import { invalidOption } from '../errors.ts'
 import { sanitize } from '../terminal/text.ts'
 import { formatBytes, plural } from '../terminal/units.ts'
 import { checkBinaryOutput, countOf } from './backup-shared.ts'
-import { bothZones, type Status, timeOf } from './history-shared.ts'
+import { bothZones, type Status, timeOf, warnIfFuture } from './history-shared.ts'
 
 export interface StateFlags {
   readonly at: string
@@ -26,7 +26,9 @@ export async function writeState(run: Run, history: History, { at, out, machines
   checkBinaryOutput(out, output)
   const machineNamed = machines === undefined ? undefined : await loadMachines(machines)
   const warn = (text: string): void => run.logger.warn('%s', text)
-  const moment = await (at.toLowerCase() === 'latest' ? newestState(history, warn) : momentAt(history, timeOf('--at', at)))
+  const time = at.toLowerCase() === 'latest' ? undefined : timeOf('--at', at)
+  if (time !== undefined) warnIfFuture(run, '--at', time)
+  const moment = await (time === undefined ? newestState(history, warn) : momentAt(history, time))
   status.note(`the chosen moment is ${bothZones(moment.to)}`)
 
   using scratch = new Scratch()

@@ -3,7 +3,7 @@ import { systemClock, systemDisk } from '@mosaik/core/system'
 import { MosaikError } from '@mosaik/node'
 import { type CollectionFilter, collectionTitle } from '../data/backup/selection.ts'
 import { findWrites } from '../data/history/driver/find-writes.ts'
-import { History } from '../data/history/driver/reader.ts'
+import { History, type OnCheckingBase } from '../data/history/driver/reader.ts'
 import { explain, latestMoment } from '../data/history/driver/seek.ts'
 import { Coverage, type Span } from '../data/history/logic/coverage.ts'
 import { isMoment, MOMENT_MS } from '../data/history/logic/moments.ts'
@@ -14,7 +14,7 @@ import { sanitize } from '../terminal/text.ts'
 import { formatBytes, formatDuration } from '../terminal/units.ts'
 import { durationFlag } from './actions.ts'
 import { failIfStopped, filterFlags } from './backup-shared.ts'
-import { bothZones, createStatus, type Status, timeOf } from './history-shared.ts'
+import { bothZones, createStatus, type Status, timeOf, warnIfFuture } from './history-shared.ts'
 import { type StateFlags, writeState } from './history-state.ts'
 
 /** Maximum length of a write's text in a line. `--json` has all of it. */
@@ -54,6 +54,7 @@ async function read(run: Run<HistoryFlags>): Promise<void> {
   const since = options.since === undefined ? -Infinity : timeOf('--since', options.since)
   const until = options.until === undefined ? Infinity : timeOf('--until', options.until)
   if (since > until) throw invalidOption(`--since is ${utcText(since)}, which is later than --until, ${utcText(until)}`)
+  warnIfFuture(run, '--since', since)
 
   using status = createStatus(run)
   const damaged = new Set<string>()
@@ -62,15 +63,18 @@ async function read(run: Run<HistoryFlags>): Promise<void> {
     damaged.add(log)
   }
   const onLog = (time: number): void => status.show(`reading the log of ${utcText(time)}`)
-  const showCheck = (name: string, done: number, total: number): void =>
-    status.show(`checking ${name}.gz: ${formatBytes(done)} of ${formatBytes(total)}`)
-  // A replay reads its bases anyway, and a search needs none.
-  const onCheckingBase = at === undefined && find === undefined ? showCheck : undefined
+  // The listing checks every base. `--at` and `--max-lag` read only those of their moment, and a search needs none.
+  const isListing = at === undefined && find === undefined && maxLag === undefined
+  const onCheckingBase = isListing ? showingCheck(status) : undefined
   const opened = await History.open({ disk: systemDisk, directory, only, exclude, signal, onLog, onDamaged, onCheckingBase })
   if (at !== undefined && out !== undefined) return await writeState(run, opened, { at, out, machines }, status)
   if (maxLag !== undefined) return await checkLag(run, opened, maxLag, status)
   if (find !== undefined) return await listWrites(run, findWrites(opened, find, since, until), status)
   await listCoverage(run, opened, { since, until }, status)
+}
+
+function showingCheck(status: Status): OnCheckingBase {
+  return (name, done, total) => status.show(`checking ${name}.gz: ${formatBytes(done)} of ${formatBytes(total)}`)
 }
 
 async function listCoverage(run: Run, opened: History, { since, until }: { since: number; until: number }, status: Status): Promise<void> {
@@ -99,15 +103,20 @@ async function listCoverage(run: Run, opened: History, { since, until }: { since
   if (gapAfter.length > 0) output.value({ gapAfter })
 }
 
-async function checkLag({ output }: Run, opened: History, maxLag: number, status: Status): Promise<void> {
+async function checkLag({ output, logger }: Run, opened: History, maxLag: number, status: Status): Promise<void> {
   const { moment, last } = await latestMoment(opened)
-  status.clear()
+  // The lag is taken first, because a large base takes long to check.
   const lag = systemClock.now() - moment.from
+  await opened.checkBases(moment, showingCheck(status))
+  status.clear()
   const newest = `the newest moment is ${bothZones(moment.to)}`
   output.value({ newest: utcText(moment.to), lagMs: Math.round(lag) })
   if (-lag > Math.max(maxLag, MOMENT_MS))
     throw new MosaikError('ERR_UNHEALTHY', `${newest}, which is in the future; check the clocks of this host and of the archiver`)
-  if (lag <= maxLag) return output.say(`${newest}, ${formatDuration(lag)} ago`)
+  if (lag <= maxLag) {
+    if (last.missing.some(({ isDamaged }) => isDamaged)) logger.warn('the last round is no moment%s', explain(last))
+    return output.say(`${newest}, ${formatDuration(lag)} ago`)
+  }
   const cause = isMoment(last)
     ? '. Check that the archiver runs, and that its files are copied'
     : `. The last round is no moment${explain(last)}`

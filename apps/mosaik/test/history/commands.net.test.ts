@@ -51,7 +51,7 @@ async function startShop() {
 }
 
 it('finds a wrong DELETE, and brings the second before it back into the service and into a file', async () => {
-  const { network, sql, prices, mosaik, history, follow, saved, path } = await startShop()
+  const { network, sql, prices, mosaik, history, follow, saved, path, warnings } = await startShop()
   const tags = network.collections.writer(defineSet<string>('tags'))
   await tags.insert('old')
   const stop = follow(...KEY)
@@ -82,6 +82,16 @@ it('finds a wrong DELETE, and brings the second before it back into the service 
   const bases = files.filter((name) => name.endsWith('.gz')).map((name) => gunzipSync(readFileSync(path(`history/${name}`))))
   expect(bases.filter((bytes) => bytes.toString('latin1', 0, 15) === 'SQLite format 3')).toHaveLength(1)
   await expect(history('--max-lag', '1ms')).rejects.toThrow(/the newest moment is .* old\. Check that the archiver runs/)
+
+  await expect(history('--at', '2999-01-01', '--out', path('none.gz'))).rejects.toThrow('has no state of')
+  await expect(history('--since', '2999-01-01')).rejects.toThrow('has no moment')
+  expect(warnings.flatMap((text) => /^(\S+) is .* in the future/.exec(text)?.[1] ?? [])).toEqual(['--at', '--since'])
+
+  const base = files.find((name) => name.endsWith('.gz'))
+  const flipped = readFileSync(path(`history/${base}`)).map((byte, i, all) => byte ^ Number(i === all.length >> 1))
+  writeFileSync(path(`history/${base}`), flipped)
+  await expect(history('--max-lag', '1h')).rejects.toThrow(`${base} is damaged`)
+  await expect(history()).rejects.toThrow(`${base} is damaged`)
 })
 
 it("replays a program's own state machine with --machines, for the option restore", async () => {
@@ -113,7 +123,8 @@ it('refuses wrong keys, flags and directories', async () => {
   await expect(mosaik(['backup', path('file'), '--keep', '1d'])).rejects.toThrow('--keep and --base-every need --follow')
   await expect(mosaik(['backup', '-', '--follow'])).rejects.toThrow('--follow needs a directory')
   writeFileSync(path('file'), 'an earlier backup')
-  await expect(mosaik(['backup', path('file'), '--follow'])).rejects.toThrow(/file cannot be written/)
+  await expect(mosaik(['backup', path('file'), '--follow'])).rejects.toThrow('file is a file, but --follow needs a directory')
+  await expect(mosaik(['backup', path('file/below'), '--follow'])).rejects.toThrow('below has a file in its path')
   await expect(history('--at', 'latest')).rejects.toThrow('--at and --out need each other')
   await expect(history('--since', 'noon')).rejects.toThrow('--since is "noon"; write a local time like')
 })

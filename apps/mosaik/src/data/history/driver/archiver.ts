@@ -8,7 +8,9 @@ import { collectionTitle } from '../../backup/selection.ts'
 import { retryEarlyTicket } from '../../collections/tickets.ts'
 import { selectedIn } from '../logic/moments.ts'
 import type { GroupRound, Round } from '../wire/rounds.ts'
-import { pathIn, type Place, writing } from './files.ts'
+import { readDescription } from './base-files.ts'
+import { createDirectory, pathIn, type Place } from './files.ts'
+import { findDamage } from './find-damage.ts'
 import { type FindOptions, GroupFinder } from './find-groups.ts'
 import { FIRST_COPY, FollowedGroup, type Following } from './followed-group.ts'
 import { isRefusal } from './group-access.ts'
@@ -38,10 +40,9 @@ export interface ArchiverOptions extends Place, FindOptions {
  * the members of a group refuse the key or the ticket, or run an earlier release.
  */
 export async function runArchiver(client: NetworkClient, options: ArchiverOptions): Promise<void> {
-  const { disk, directory } = options
-  await writing(options, () => disk.makeDirectory(directory))
+  await createDirectory(options)
   await using held = new AsyncDisposableStack()
-  held.adopt(await disk.lock(pathIn(options, 'lock')), (lock) => lock.unlock())
+  held.adopt(await options.disk.lock(pathIn(options, 'lock')), (lock) => lock.unlock())
   await held.use(new Archiver(client, options)).run()
 }
 
@@ -62,6 +63,8 @@ class Archiver implements AsyncDisposable {
   #announced = new Set<GroupId>()
   /** The monotonic time of the next poll. It is infinite during one. */
   #refreshAt = 0
+  /** Set while the files of an earlier archiver are checked. The rounds do not wait for that, because it can take minutes. */
+  #checking: Promise<void> | undefined
 
   constructor(client: NetworkClient, options: ArchiverOptions) {
     const { disk, directory, only, exclude, keep, baseEvery } = options
@@ -81,6 +84,8 @@ class Archiver implements AsyncDisposable {
         this.#lastCopies.set(isOnDisk, result)
         return result
       },
+      onDamage: (subject, problem) =>
+        client.logger.warn('the %s needs a new copy, because %s', collectionTitle(subject), sanitize(problem)),
       fail: (error) => this.#ending.abort(error),
     }
   }
@@ -107,6 +112,7 @@ class Archiver implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#ending.abort()
     await Promise.all(this.#groups.values().map((group) => group[Symbol.asyncDispose]()))
+    await this.#checking
     await this.#writer.close().catch(() => {}) // the error of the failed write says more
   }
 
@@ -125,7 +131,33 @@ class Archiver implements AsyncDisposable {
       const message = `the archiver has not started, because it cannot read every group (--exclude NAME skips one):${refusals.flat().join('')}`
       throw new MosaikError('ERR_NOT_ALLOWED', message)
     }
-    for (const { subject, parts } of earlier) await this.#groups.get(subject.group)?.resume(parts, (last as StampedRound).stamp)
+    if (last === undefined) return
+    for (const each of earlier) await this.#groups.get(each.subject.group)?.resume(each, last.stamp)
+    this.#checking = this.#checkResumed(last.stamp).finally(() => (this.#checking = undefined))
+  }
+
+  /** Reads the bases and the logs that it continues. */
+  async #checkResumed(stamp: string): Promise<void> {
+    const groups = [...this.#groups.values()]
+    const bases = groups.flatMap((group) => group.bases)
+    if (bases.length === 0) return
+    const damage = await findDamage(this.#options, bases, stamp, this.#signal).catch(
+      (error: unknown) => new Map(bases.map((base) => [base, `its files could not be checked: ${(error as Error).message}`])),
+    )
+    if (this.#signal.aborted) return
+    for (const [base, problem] of damage) for (const group of groups) group.giveUp(base, problem)
+  }
+
+  /** Notices the files that someone has deleted meanwhile. It reads neither a log nor the bytes of a base. */
+  async #checkPresent(): Promise<void> {
+    const lostLogOf = await this.#writer.findLost()
+    for (const group of this.#groups.values())
+      for (const name of group.bases) {
+        const base = await readDescription(this.#options, name)
+        const log = lostLogOf(name)
+        if ('problem' in base) group.giveUp(name, base.problem)
+        else if (log !== undefined) group.giveUp(name, `the file ${log} is missing`)
+      }
   }
 
   async #refusalOf(group: FollowedGroup): Promise<string[]> {
@@ -182,6 +214,7 @@ class Archiver implements AsyncDisposable {
       round,
       read.flatMap(({ entries }) => entries),
     )
+    if (isFirst) await this.#checkPresent()
     for (const group of all.filter((each) => this.#groups.has(each.access.found.subject.group))) group.onWritten(stamp)
     for (const each of read) this.#report(each)
     this.#options.onRound?.(round)
@@ -207,12 +240,15 @@ class Archiver implements AsyncDisposable {
 
   #report({ subject, problem }: GroupRound): void {
     const title = collectionTitle(subject)
-    const copyFailure = this.#groups.get(subject.group)?.copyFailure
+    const { copyFailure, damage } = this.#groups.get(subject.group) ?? {}
     const warning =
       problem === undefined ? copyFailure && `is saved, but its new copy has failed: ${copyFailure}` : `is not saved now: ${problem}`
+    // A group is not called saved before its files have passed their check.
+    if (problem === undefined && (this.#checking !== undefined || damage !== undefined)) return
     const isNews = !this.#reported.has(subject.group) || this.#reported.get(subject.group) !== warning
     this.#reported.set(subject.group, warning)
-    if (!isNews || problem === FIRST_COPY) return
+    // `onDamage` has warned of the damage already.
+    if (!isNews || problem === FIRST_COPY || (damage !== undefined && problem === damage)) return
     if (warning === undefined) this.#options.onSaved?.(title)
     else this.#client.logger.warn('the %s %s', title, sanitize(warning))
   }

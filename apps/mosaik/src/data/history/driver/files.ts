@@ -37,6 +37,22 @@ async function reading<T>(place: Place, file: string, read: (opened: DiskFile) =
   }
 }
 
+/** Creates the directory, unless it exists. */
+export function createDirectory(place: Place): Promise<void> {
+  const { disk, directory } = place
+  return writing(place, async () => {
+    try {
+      await disk.makeDirectory(directory)
+    } catch (cause) {
+      const { code } = cause as { code?: unknown }
+      if (code !== 'EEXIST' && code !== 'ENOTDIR') throw cause
+      const what = code === 'EEXIST' ? 'is a file' : 'has a file in its path'
+      const message = `${directory} ${what}, but --follow needs a directory; pass a new name, or the directory of an earlier --follow`
+      throw new MosaikError('ERR_INVALID_OPTION', message, { cause })
+    }
+  })
+}
+
 /** Runs work that changes the directory, and turns its failure into the `ERR_STORAGE` that stops the archiver. */
 export async function writing<T>({ directory }: Place, work: () => Promise<T>): Promise<T> {
   try {

@@ -2,10 +2,10 @@
 import type { Endpoint } from '@mosaik/core'
 import { abortable } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
-import type { CollectionFilter } from '../../backup/selection.ts'
+import type { Candidate, CollectionFilter } from '../../backup/selection.ts'
 import { isOutdated } from '../logic/new-base.ts'
 import { baseName } from '../wire/names.ts'
-import type { GroupRound, Part } from '../wire/rounds.ts'
+import type { GroupRound } from '../wire/rounds.ts'
 import { readDescription } from './base-files.ts'
 import { completeBase, type CopiedBase, copyBase } from './copy-base.ts'
 import type { Place } from './files.ts'
@@ -24,6 +24,8 @@ export interface Following extends Place {
   readonly baseEvery: number
   /** Runs a copy when no other one of its kind is running. So a large database holds up no small state in memory. */
   inTurn<T>(isOnDisk: boolean, copy: () => Promise<T>): Promise<T>
+  /** Called when a file that the group needs is damaged or missing, so that it gets a new base. */
+  onDamage(subject: Candidate, problem: string): void
   /** Stops the archiver. */
   fail(error: Error): void
 }
@@ -56,11 +58,34 @@ export class FollowedGroup implements AsyncDisposable {
     return this.#copyFailure
   }
 
+  /** The names of the bases that it builds on. */
+  get bases(): string[] {
+    return this.#tracks.filter(({ isUsable }) => isUsable).map(({ name }) => name)
+  }
+
+  /** Why its newest complete base cannot be used. */
+  get damage(): string | undefined {
+    return this.#tracks.findLast(({ base }) => base !== undefined)?.damage
+  }
+
+  /** Stops counting a base as saved. A new one then replaces it. */
+  giveUp(base: string, problem: string): void {
+    const track = this.#tracks.find(({ name, isUsable }) => name === base && isUsable)
+    if (track === undefined) return
+    track.damage = problem
+    this.#following.onDamage(this.access.found.subject, problem)
+  }
+
   /** Continues the bases of an earlier archiver's last round, if their files are there. */
-  async resume(parts: readonly Part[], stamp: string): Promise<void> {
+  async resume({ subject, parts, problem }: GroupRound, stamp: string): Promise<void> {
     for (const part of parts) {
       const base = await readDescription(this.#following, part.base)
-      if ('problem' in base) continue
+      if ('problem' in base) {
+        // A base that was still being copied has no description either.
+        const wasComplete = !base.isAbsent || (part === parts[0] && problem === undefined)
+        if (wasComplete) this.#following.onDamage(subject, base.problem)
+        continue
+      }
       const track = this.#newTrack(part.base)
       track.resume(base, part, stamp)
       this.#tracks.push(track)
@@ -79,7 +104,7 @@ export class FollowedGroup implements AsyncDisposable {
     const tracks = [...this.#tracks]
     const answers = await Promise.all(tracks.map((track) => Promise.race([obstacle === undefined && track.confirm(), late])))
     const taken = tracks.map((track, i) => track.take(answers[i] === true))
-    const isSaved = tracks.some((track, i) => track.base !== undefined && answers[i] === true)
+    const isSaved = tracks.some((track, i) => track.isUsable && answers[i] === true)
     return {
       subject,
       parts: taken.map(({ part }) => part),
@@ -106,6 +131,7 @@ export class FollowedGroup implements AsyncDisposable {
   get #problem(): string {
     const current = this.#tracks.findLast(({ base }) => base !== undefined)
     if (current === undefined) return this.#copyFailure ?? FIRST_COPY
+    if (current.damage !== undefined) return this.#copyFailure ?? current.damage
     return current.hasEnded ? (this.#copyFailure ?? current.problem) : current.problem
   }
 
@@ -126,7 +152,7 @@ export class FollowedGroup implements AsyncDisposable {
     const { endpoint, baseEvery } = this.#following
     if (this.#copying !== undefined || endpoint.clock.monotonic() < this.#copyAt) return false
     const track = this.#tracks.at(-1)
-    if (track?.base === undefined || track.hasEnded) return true
+    if (track?.base === undefined || !track.isUsable || track.hasEnded) return true
     return isOutdated(track.base, { total: track.taken.total, confirmation: track.confirmed.value }, endpoint.clock.now(), baseEvery)
   }
 

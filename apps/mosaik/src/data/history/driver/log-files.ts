@@ -1,7 +1,7 @@
 /** Writes and reads the logs of a history, and deletes the files that `--keep` no longer needs. */
 import type { DiskFile } from '@mosaik/core'
 import { firstKeptLog, unneededFiles } from '../logic/retention.ts'
-import { baseOfFile, epochIn, logsAmong, OPEN, stampOf } from '../wire/names.ts'
+import { baseOfFile, epochIn, logAt, logsAmong, OPEN, stampOf } from '../wire/names.ts'
 import { type DecodedLog, decodeLog, FIRST_LINE, type Round, RoundEncoder } from '../wire/rounds.ts'
 import { openIn, pathIn, type Place, readWhole, writing } from './files.ts'
 
@@ -34,6 +34,8 @@ interface OpenLog {
 export class LogWriter {
   readonly #place: Place
   #open: OpenLog | undefined
+  /** The logs that it has found or written, and has not deleted. */
+  #logs = new Set<string>()
   #epoch = 0
   /** The end of the last round. */
   #time = -Infinity
@@ -52,6 +54,7 @@ export class LogWriter {
       for (const log of logs.filter((each) => !names.has(each))) await this.#sealTorn(log)
       const last = await this.#lastRound(logs)
       for (const file of files.filter((each) => isLeftOver(each, names))) await place.disk.remove(pathIn(place, file))
+      this.#logs = new Set(logsAmong(await place.disk.list(place.directory)))
       return last
     })
   }
@@ -64,7 +67,8 @@ export class LogWriter {
       this.#time = round.to
       const stamp = stampOf(this.#epoch, round.from)
       const current = this.#open
-      if (current !== undefined && (hasSteppedBack || round.from >= current.sealAt || current.bytes >= SEAL.bytes)) await this.seal()
+      if (current !== undefined && (hasSteppedBack || round.from >= current.sealAt || current.bytes >= SEAL.bytes))
+        await this.seal().catch(unlessDeleted)
 
       const isFirst = this.#open === undefined
       const log = this.#open ?? (await this.#begin(`${stamp}.log`, round.from + SEAL.ms))
@@ -100,12 +104,25 @@ export class LogWriter {
       const first = firstKeptLog(files, since)
       const round = first === undefined ? undefined : (await readLogFile(place, first)).rounds[0]
       if (first === undefined || round === undefined) return
-      for (const file of unneededFiles(files, first, round)) await place.disk.remove(pathIn(place, file))
+      for (const file of unneededFiles(files, first, round)) {
+        this.#logs.delete(file)
+        await place.disk.remove(pathIn(place, file))
+      }
     })
+  }
+
+  /** Finds the logs that someone else has deleted since the last call. The result returns the first one that a base needs, if any. */
+  async findLost(): Promise<(base: string) => string | undefined> {
+    const place = this.#place
+    const known = [...this.#logs]
+    this.#logs = new Set(logsAmong(await writing(place, () => place.disk.list(place.directory))))
+    const lost = known.filter((log) => !this.#logs.has(log))
+    return (base) => lost.find((log) => log >= (known[logAt(known, base)] as string))
   }
 
   async #begin(name: string, sealAt: number): Promise<OpenLog> {
     const file = await openIn(this.#place, name + OPEN, 'create')
+    this.#logs.add(name)
     this.#open = { name, file, encoder: new RoundEncoder(), sealAt, bytes: 0 }
     await this.#place.disk.syncDirectory(this.#place.directory)
     return this.#open
@@ -136,6 +153,11 @@ export class LogWriter {
     }
     return undefined
   }
+}
+
+/** An open log that someone has deleted cannot be renamed. `findLost` reports it. */
+function unlessDeleted(error: Error): void {
+  if ((error.cause as { code?: unknown } | undefined)?.code !== 'ENOENT') throw error
 }
 
 /** Whether a file is unfinished, or belongs to a base that has no description. A copy of a directory may also have stale open logs. */

@@ -2,11 +2,14 @@
 import { MosaikError } from '@mosaik/node'
 import type { CollectionFilter } from '../../backup/selection.ts'
 import { type BaseOrProblem, Continuity, selectedIn, type Verdict } from '../logic/moments.ts'
+import type { Base } from '../wire/base.ts'
 import { epochIn, logAt, logsAmong, stampOf, timeIn } from '../wire/names.ts'
 import type { DecodedRound, GroupRound } from '../wire/rounds.ts'
 import { readBaseBytes, readDescription } from './base-files.ts'
 import type { Place } from './files.ts'
 import { readLogFile } from './log-files.ts'
+
+export type OnCheckingBase = (name: string, bytes: number, total: number) => void
 
 export interface ReaderOptions extends Place, CollectionFilter {
   readonly signal: AbortSignal
@@ -14,8 +17,8 @@ export interface ReaderOptions extends Place, CollectionFilter {
   readonly onLog?: (time: number) => void
   /** Called for a finished log that is damaged or cut short. Its earlier rounds still count. */
   readonly onDamaged?: (log: string) => void
-  /** If set, each base is read to find damage, and this is called with the progress. Otherwise only a replay finds damage within a base. */
-  readonly onCheckingBase?: ((name: string, bytes: number, total: number) => void) | undefined
+  /** If set, each base is read to find damage, and this is called with the progress. Otherwise only `checkBases` and a replay find damage within a base. */
+  readonly onCheckingBase?: OnCheckingBase | undefined
 }
 
 export interface StoredRound extends DecodedRound {
@@ -79,7 +82,7 @@ export class History {
       const selected = selectedIn(round, this.options)
       const known = bases
       bases = new Map()
-      for (const { base } of selected.flatMap(({ parts }) => parts)) bases.set(base, known.get(base) ?? (await this.#base(base)))
+      for (const { base } of selected.flatMap(({ parts }) => parts)) bases.set(base, known.get(base) ?? (await this.base(base)))
       yield { ...round, selected, ...continuity.pass(selected, this.logs[round.log] as string, bases) }
     }
   }
@@ -111,21 +114,31 @@ export class History {
     if (first <= last) yield* this.judged(await this.startFor(first), last, onDamaged)
   }
 
-  async #base(name: string): Promise<BaseOrProblem> {
-    const { signal, onCheckingBase } = this.options
+  /** Reads the bases that a moment needs. Rejects with `ERR_INVALID_DATUM` if one is damaged. */
+  async checkBases(moment: Verdict, onProgress: OnCheckingBase): Promise<void> {
+    for (const { base } of moment.restorable) await this.#check(base, onProgress)
+  }
+
+  /** Returns a base's description, or why the base cannot be used. */
+  async base(name: string): Promise<BaseOrProblem> {
+    const { onCheckingBase } = this.options
     const base = await readDescription(this.options, name)
     if ('problem' in base || onCheckingBase === undefined) return base
     try {
-      let done = 0
-      for await (const { length } of readBaseBytes(this.options, base)) {
-        signal.throwIfAborted()
-        done += length
-        onCheckingBase(name, done, base.bytes)
-      }
+      await this.#check(base, onCheckingBase)
       return base
     } catch (error) {
       if (!MosaikError.is(error, 'ERR_INVALID_DATUM')) throw error
       return { problem: `the file ${name}.gz is damaged`, isAbsent: false }
+    }
+  }
+
+  async #check(base: Base, onProgress: OnCheckingBase): Promise<void> {
+    let done = 0
+    for await (const { length } of readBaseBytes(this.options, base)) {
+      this.options.signal.throwIfAborted()
+      done += length
+      onProgress(base.name, done, base.bytes)
     }
   }
 }

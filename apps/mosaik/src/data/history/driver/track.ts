@@ -37,6 +37,8 @@ export class Track implements Disposable {
   readonly name: string
   /** Set once the base is complete. */
   base: Base | undefined
+  /** Why its base or its earlier entries cannot be read any more. It continues until it is replaced, in case the file is put back. */
+  damage: string | undefined
   /** The last confirmation of a member, with its index. */
   readonly confirmed: WatchSource<(Confirmation & LogPosition) | undefined> = createWatch(undefined)
   readonly #endpoint: Endpoint
@@ -77,6 +79,11 @@ export class Track implements Disposable {
     return this.#taken ?? { index: this.#start, total: 0 }
   }
 
+  /** Whether its entries can be restored, as far as the archiver knows. */
+  get isUsable(): boolean {
+    return this.base !== undefined && this.damage === undefined
+  }
+
   get hasEnded(): boolean {
     return this.#ended !== undefined
   }
@@ -110,7 +117,7 @@ export class Track implements Disposable {
   confirm(): Promise<boolean> {
     if (this.#connection === undefined || this.#question !== undefined) return Promise.resolve(false)
     this.#question = { ...Promise.withResolvers<boolean>(), cancelTimeout: this.#awaitAnswer(this.#connection) }
-    this.#connection.reader.confirm(this.base !== undefined)
+    this.#connection.reader.confirm(this.isUsable)
     return this.#question.promise
   }
 

@@ -71,6 +71,12 @@ export class Continuity {
     return { restorable: states.filter((each) => 'base' in each), missing: states.filter((each) => 'problem' in each) }
   }
 
+  /** Returns why the entries of a base do not reach the last round, if they do not. */
+  breakOf(base: string): string | undefined {
+    const reached = this.#reached.get(base)
+    return typeof reached === 'string' ? reached : undefined
+  }
+
   #stateOf({ subject, parts, problem }: GroupRound, bases: ReadonlyMap<string, BaseOrProblem>): Restorable | Missing {
     let why = problem
     let isDamaged = false

@@ -8,6 +8,8 @@ const ZONE = String.raw`(?<utc>z|utc|gmt)?(?:(?<sign>[+-])(?<zoneHour>\d\d?)(?::
 const DATE_AND_TIME = new RegExp(String.raw`^(?:(?:${DAY})(?:t| +))?${TIME} *${ZONE}$`)
 const MINUTE_MS = 60_000
 const DAY_MS = 86_400_000
+/** No zone is further from UTC. */
+const MAX_ZONE_MS = 14 * 60 * MINUTE_MS
 const NO_SUCH_TIME = { problem: 'there is no such date or time' }
 
 /** A time in ms since 1970, or why the text is none. */
@@ -27,8 +29,10 @@ export function parseTime(text: string, now: number): ParsedTime {
       problem: 'write a local time like "2027-01-08 14:02:59" or 14:02, one with its zone like 2027-01-08T14:02:59Z, or an age like 10m',
     }
 
-  const { date, word, hour = '', minute, second = '00', fraction = '' } = fields
+  const { date, word, hour = '', minute, second = '00', fraction = '', zoneMinute = '0' } = fields
   const zone = zoneIn(fields)
+  if (Math.abs(zone ?? 0) > MAX_ZONE_MS || Number(zoneMinute) >= 60)
+    return { problem: 'there is no such zone; write an offset of at most 14 hours, such as +01:00' }
   const today = now + (zone ?? localOffsetAt(now))
   const day = date ?? utcText(word === 'yesterday' ? today - DAY_MS : today).slice(0, 10)
   const iso = `${day}T${hour.padStart(2, '0')}:${minute}:${second}.${fraction.padEnd(3, '0').slice(0, 3)}Z`
