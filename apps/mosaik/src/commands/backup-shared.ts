@@ -7,6 +7,9 @@ import { invalidOption } from '../errors.ts'
 import { createScreen, progressLine } from '../terminal/screen.ts'
 import { formatBytes, formatCount, plural } from '../terminal/units.ts'
 
+export const EMPTY_DATABASE =
+  'the backup has no collection of the %s, so a restore leaves that unchanged; clear the collections that must match the backup'
+
 export interface SharedFlags extends CollectionFilter {
   readonly file: string
   readonly collectionSecret: readonly string[]

@@ -4,6 +4,7 @@ import { pathToFileURL } from 'node:url'
 import type { Run } from '@mosaik/cli'
 import { systemClock } from '@mosaik/core/system'
 import { Scratch } from '../data/backup/scratch.ts'
+import { collectionTitle } from '../data/backup/selection.ts'
 import { writeStates } from '../data/backup/write.ts'
 import type { History } from '../data/history/driver/reader.ts'
 import { recover, type RecoverOptions, type Replayed } from '../data/history/driver/recover.ts'
@@ -12,7 +13,7 @@ import { utcText } from '../data/history/logic/times.ts'
 import { invalidOption } from '../errors.ts'
 import { sanitize } from '../terminal/text.ts'
 import { formatBytes, plural } from '../terminal/units.ts'
-import { checkBinaryOutput, countOf } from './backup-shared.ts'
+import { checkBinaryOutput, countOf, EMPTY_DATABASE } from './backup-shared.ts'
 import { bothZones, type Status, timeOf, warnIfFuture } from './history-shared.ts'
 
 export interface StateFlags {
@@ -46,6 +47,7 @@ export async function writeState(run: Run, history: History, { at, out, machines
     status.show(`${doing}: ${formatBytes(done)} of ${formatBytes(total)}`)
   const onBase = (title: string, done: number, total: number): void => showBytes(`reading the base of the ${title}`, done, total)
   await using state = await recover(history, moment, { clock: systemClock, machineNamed, newDirectory, onBase, onReplayed })
+  for (const database of state.backup.emptyDatabases ?? []) run.logger.warn(EMPTY_DATABASE, collectionTitle(database))
   const onProgress = (title: string, done: number): void => status.show(`writing the ${title}: ${formatBytes(done)}`)
   const { where, files } = await writeStates(state.backup, state.files, { file: out, signal, onProgress })
 

@@ -24,6 +24,7 @@ import {
   describeSaved,
   factsOf,
   failIfStopped,
+  EMPTY_DATABASE,
   type Progress,
   type SharedFlags,
   sharedFlags,
@@ -115,13 +116,14 @@ function selectIn(file: Backup | PlainDatabase, { options, logger }: Run<Restore
     const files = isSkipped ? [] : [{ path: file.path, saved: undefined }]
     return { createdAt: undefined, collections: [], inFile: [], groups: [], files, missing: [], savedGroups: new Set() }
   }
-  const { createdAt, collections, groups = [], files = [], missing } = file
+  const { createdAt, collections, groups = [], files = [], missing, emptyDatabases = [] } = file
   const all = [...collections, ...groups, ...files]
   const selected = new Set(select(all, options))
   for (const word of options.exclude)
     if (!all.some((each) => matches(each, word)))
       logger.warn('--exclude %s matches nothing in the file; check its spelling', sanitize(word))
   for (const { title, reason } of missing) logger.warn('the backup lacks %s: %s', title, reason)
+  for (const database of emptyDatabases) if (passes(database, options)) logger.warn(EMPTY_DATABASE, collectionTitle(database))
   for (const each of selected)
     if (each.isStale) logger.warn('%s was saved with --stale, and may lack acknowledged writes', collectionTitle(each))
   return {

@@ -14,6 +14,11 @@ export function sanitize(text: string): string {
   return printable(text).replaceAll('\t', ' ')
 }
 
+/** Like `sanitize`, for an error's message. Its line breaks become spaces. */
+export function oneLine(message: string): string {
+  return sanitize(message.replaceAll(/\n\s*/g, ' '))
+}
+
 /** Puts text from users in quotes, for a message. */
 export function quoted(text: string): string {
   return JSON.stringify(sanitize(text))

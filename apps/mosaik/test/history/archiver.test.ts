@@ -1,5 +1,6 @@
 // @module-tag slow
 import { defineMap, groupKey } from '@mosaik/node'
+import { readLog } from '@mosaik/raft/internal'
 import { expect, it } from 'vitest'
 import { sqlMachine } from '../../../../packages/sqlite/test/support.ts'
 import { Coverage } from '../../src/data/history/logic/coverage.ts'
@@ -306,3 +307,36 @@ it('has both sides of a partition once they have merged, whichever side it has f
       expect(shop.files('.gz')).toHaveLength(followed === 2 ? 2 : 1)
     })
 })
+
+it('explains a gap by its lasting reason', () =>
+  inShop(
+    openPrices,
+    async (shop) => {
+      await (await shop.follow()).saved()
+      await shop.pods[0].network.database('vault', { secret: 'hush' }).writer(defineMap('gold')).set('bar', 1)
+      await shop.wait(20_000)
+      expect(await gapsOf(shop)).toEqual([expect.stringMatching(/^database \w+: it has a secret; pass it with --collection-secret$/)])
+    },
+    ALONE,
+  ))
+
+it('says that a link has ended without the advice to repeat the request', () =>
+  inShop(
+    openWithLedger,
+    async (shop) => {
+      const [pod] = shop.pods
+      const archiver = await shop.follow()
+      await archiver.saved()
+      const source = {
+        member: pod.network.discovery.endpoint.id,
+        group: pod.ledger.id,
+        key: groupKey(KEY),
+        signal: new AbortController().signal,
+      }
+      using reader = await readLog(archiver.network.discovery.endpoint, source, {})
+      await reader.next()
+      shop.kill(pod)
+      await expect(reader.next()).rejects.toThrow(/^the link to \w+ has ended \(.*\)$/)
+    },
+    ALONE,
+  ))

@@ -141,3 +141,45 @@ it('follows SQLite and several databases with their read keys', async () => {
   await stop()
   expect([(await history('--find', 'delete')).length, (await history('--find', 'clear')).length]).toEqual([1, 2])
 })
+
+it('clears the collections that nobody had written at the restored second, and warns of those that it did not know', async () => {
+  const { network, prices, mosaik, history, follow, saved, path, warnings } = await startShop()
+  const fresh = network.database('shop').writer(defineMap('fresh'))
+  const lone = network.database('unwritten', { secret: 'hush' }).writer(defineMap('lone', {}, { version: 2 }))
+  const bare = network.database('bare')
+  await network.ready()
+  const stop = follow(...KEY, '--collection-secret', readKeyOf('unwritten', 'hush'))
+  await saved()
+  await saved()
+  await stop()
+  const late = bare.writer(defineMap('late'))
+  await Promise.all([fresh, lone, late].map((map) => map.set('wrong', 1)))
+
+  const warning = expect.stringContaining('the backup has no collection of the database bare')
+  await history('--at', 'latest', '--out', path('old.gz'))
+  expect(warnings.splice(0)).toEqual([warning])
+  await mosaik(['restore', path('old.gz'), '--replace', ...KEY, '--collection-secret', 'hush'])
+  expect(warnings).toEqual([warning])
+  const values = await Promise.all([prices.fetch('hat'), ...[fresh, lone, late].map((map) => map.fetch('wrong'))])
+  expect(values).toEqual([7, undefined, undefined, 1])
+})
+
+it('says that old replicas refuse read keys, if a backup has had one refused', async () => {
+  const { network, mosaik, path } = await startShop()
+  await network.database('east', { secret: 'hush' }).writer(defineMap('stock')).set('hat', 1)
+  const notesFor = async (key, secret) => {
+    const { message } = await mosaik(['backup', path('file'), '--group-secret', key, '--collection-secret', secret]).catch((error) => error)
+    return [/another key.*Replicas before 0.15/.test(message), /another secret.*Replicas before 0.15/.test(message)]
+  }
+  expect(await notesFor(readKeyOf(groupKey('wrong')), readKeyOf('east', 'wrong'))).toEqual([true, true])
+  expect(await notesFor('wrong', readKeyOf('west', 'hush'))).toEqual([false, false])
+})
+
+it('warns of an unreachable replica on one line', async () => {
+  const { network, follow, saved, warnings } = await startShop()
+  follow('--only', 'shop')
+  await saved()
+  await network.close()
+  await vi.waitFor(() => expect(warnings.join()).toContain('Tried:'), { timeout: 60_000, interval: 200 })
+  expect(warnings.join()).not.toMatch(/[\n\uFFFD]/)
+})

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { defineMap, definePriorityQueue, defineWorkQueue, groupKey } from '@mosaik/node'
+import { defineMap, definePriorityQueue, defineSet, defineWorkQueue, groupKey } from '@mosaik/node'
 import { loadRestoring } from '@mosaik/sqlite/internal'
 import { expect, it } from 'vitest'
 import { sqlMachine, temporary } from '../../../../packages/sqlite/test/support.ts'
@@ -229,4 +229,55 @@ it('lists each write once while bases replace each other, with a moment that lac
     expect([shop.files('.gz').length > 3, writes.length, await find('private')]).toEqual([true, 31, []])
     for (const i of [0, 9, 29]) expect(keysIn(await shop.stateAt(writes[i].before))).not.toContain(`private ${i}`)
     expect((await find('prices', writes[20].savedAt + 1)).length).toBeLessThan(11)
+  }))
+
+it.each(['database', 'standalone'])('tells the deletes of a Map from its sets: %s', (place) => {
+  const open = (network) => {
+    const home = place === 'database' ? network.database('shop') : network.collections
+    return { stock: home.writer(defineMap('stock')), tags: home.writer(defineSet('tags')) }
+  }
+  return inShop(open, async (shop) => {
+    const [{ stock, tags }] = shop.pods
+    const archiver = await shop.follow()
+    await archiver.saved()
+    await stock.set('a', 1)
+    await stock.delete('a')
+    await Promise.all([stock.set('a', 1), stock.set('b', 1), stock.delete('c')])
+    await stock.insert('c', 1, { ttl: '1h' })
+    await stock.removeMany(['a'])
+    await stock.removeRange({ prefix: 'x' })
+    await stock.compareExchange('b', 1, 2)
+    await stock.compareExchange('b', 2, undefined)
+    await stock.update('c', () => undefined)
+    await stock.clear()
+    await tags.insert('a')
+    await tags.remove('a')
+    await archiver.saved()
+    const find = async (wanted) => Array.fromAsync(findWrites(await shop.history(), wanted, -Infinity, Infinity), ({ text }) => text)
+    expect(await find('stock')).toEqual([
+      'stock set',
+      'stock delete',
+      'stock set',
+      'stock delete',
+      'stock set (insert)',
+      'stock delete (removeMany)',
+      'stock delete (removeRange)',
+      'stock set (compareExchange)',
+      'stock delete (compareExchange)',
+      'stock delete (transaction)',
+      'stock clear',
+    ])
+    expect(await find('tags')).toEqual(['tags insert', 'tags delete (remove)'])
+  })
+})
+
+it('has a collection that is opened later and never written, in each round of each log', () =>
+  inShop(openPrices, async (shop) => {
+    const archiver = await shop.follow()
+    const first = await archiver.saved()
+    shop.pods[2].network.database('shop').writer(defineMap('fresh'))
+    await shop.wait(90_000)
+    const entriesAt = async (time, filter) => (await shop.stateAt(time, filter)).entries('fresh')
+    expect([await entriesAt(first.to), await entriesAt(first.to + 15_000), await entriesAt('latest')]).toEqual([undefined, [], []])
+    expect(await entriesAt('latest', { exclude: ['fresh'] })).toBeUndefined()
   }))

@@ -1,5 +1,5 @@
 /** The archiver's side of `read-log` and `read-base`. The functions reject like `readGroupState`. */
-import { CloseReasons, createLink, type Endpoint, type GroupId, type Link, MosaikError, type PeerId } from '@mosaik/core'
+import { type CloseReason, CloseReasons, createLink, type Endpoint, type GroupId, type Link, MosaikError, type PeerId } from '@mosaik/core'
 import { deadline } from '@mosaik/core/internal'
 import { callerSecretOf, type GroupKey } from '../group-key.ts'
 import { errorOf } from '../steer.ts'
@@ -103,11 +103,26 @@ class HistoryRequest {
       return await this.link.receive({ signal })
     } catch (error) {
       signal.throwIfAborted()
-      throw this.link.ended === undefined ? error : errorOf(member, this.link.ended)
+      throw this.link.ended === undefined ? error : failureOf(member, this.link.ended)
     }
   }
 
   close(): void {
     this.link.abort(CloseReasons.Success)
+  }
+}
+
+/** Like `errorOf`, but without the advice to ask again, since the archiver does that by itself. */
+function failureOf(member: PeerId, reason: CloseReason): MosaikError {
+  const error = errorOf(member, reason)
+  switch (error.code) {
+    case 'ERR_UNREACHABLE':
+      return new MosaikError('ERR_UNREACHABLE', `the link to ${member} has ended (${reason.detail ?? reason.name})`)
+    case 'ERR_NOT_FOUND':
+      return new MosaikError('ERR_NOT_FOUND', `${member} is not in this group`)
+    case 'ERR_BUSY':
+      return new MosaikError('ERR_BUSY', `${member} is serving too many requests`)
+    default:
+      return error
   }
 }

@@ -1,7 +1,7 @@
 import { storeIdOf } from '@mosaik/collections/internal'
 import { sleep, validateTickets } from '@mosaik/core'
 import { type DatabaseOptions, MosaikError } from '@mosaik/node'
-import { isReadOnlyError } from '@mosaik/raft/internal'
+import { isReadOnlyError, parseReadKey } from '@mosaik/raft/internal'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState } from '../../monitor/index.ts'
 import { plural } from '../../terminal/units.ts'
@@ -50,6 +50,12 @@ export function otherGroup(noun: string, { hasSecret, validators }: CollectionSt
 /** Whether a member has refused a request for its key. It checks the key before the tickets. */
 export function isWrongKey(error: unknown): boolean {
   return MosaikError.is(error, 'ERR_NOT_ALLOWED') && error.value === 'InvalidProof'
+}
+
+/** Returns a sentence to append to the error for refused keys, if one of them is a read key. */
+export function readKeyNote(refused: readonly string[]): string {
+  const hasReadKey = refused.some((secret) => parseReadKey(secret) !== undefined)
+  return hasReadKey ? '. Replicas before 0.15 also refuse a correct read key; upgrade them, or pass the full key or secret' : ''
 }
 
 export function withTicketAdvice(cause: unknown): unknown {

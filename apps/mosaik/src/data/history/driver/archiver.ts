@@ -3,7 +3,7 @@ import { type GroupId, shortId, sleep } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import { type NetworkClient, refreshMembers } from '../../../connect.ts'
 import type { Overview } from '../../../monitor/index.ts'
-import { sanitize } from '../../../terminal/text.ts'
+import { oneLine } from '../../../terminal/text.ts'
 import { collectionTitle } from '../../backup/selection.ts'
 import { retryEarlyTicket } from '../../collections/tickets.ts'
 import { selectedIn } from '../logic/moments.ts'
@@ -15,6 +15,7 @@ import { type FindOptions, GroupFinder } from './find-groups.ts'
 import { FIRST_COPY, FollowedGroup, type Following } from './followed-group.ts'
 import { isRefusal } from './group-access.ts'
 import { LogWriter, type StampedRound } from './log-files.ts'
+import { OpenedCollections } from './opened-collections.ts'
 
 /** Time from the start of one round to that of the next, and the shortest pause between them, ms. */
 const ROUND = { ms: 1_000, pauseMs: 10 }
@@ -52,6 +53,7 @@ class Archiver implements AsyncDisposable {
   readonly #following: Following
   readonly #finder: GroupFinder
   readonly #writer: LogWriter
+  readonly #opened: OpenedCollections
   readonly #ending = new AbortController()
   readonly #signal: AbortSignal
   readonly #groups = new Map<GroupId, FollowedGroup>()
@@ -73,6 +75,7 @@ class Archiver implements AsyncDisposable {
     this.#signal = AbortSignal.any([options.signal, this.#ending.signal])
     this.#finder = new GroupFinder(client, { ...options, signal: this.#signal })
     this.#writer = new LogWriter(options)
+    this.#opened = new OpenedCollections(client.network.discovery.endpoint, this.#signal)
     this.#following = {
       disk,
       directory,
@@ -85,7 +88,7 @@ class Archiver implements AsyncDisposable {
         return result
       },
       onDamage: (subject, problem) =>
-        client.logger.warn('the %s needs a new copy, because %s', collectionTitle(subject), sanitize(problem)),
+        client.logger.warn('the %s needs a new copy, because %s', collectionTitle(subject), oneLine(problem)),
       fail: (error) => this.#ending.abort(error),
     }
   }
@@ -187,6 +190,7 @@ class Archiver implements AsyncDisposable {
         await group[Symbol.asyncDispose]()
       }
       this.#announced = announced
+      void this.#opened.refresh(Array.from(this.#groups.values(), ({ access }) => access))
       return overview
     } finally {
       this.#refreshAt = clock.monotonic() + REFRESH_MS
@@ -209,7 +213,8 @@ class Archiver implements AsyncDisposable {
     const read = [...(await this.#read(inMemory, began + WAIT_MS.memory)), ...(await this.#read(onDisk, began + WAIT_MS.disk))]
     this.#signal.throwIfAborted()
     const to = Math.ceil(Math.max(clock.now(), from + clock.monotonic() - began))
-    const round = { from, to, groups: [...read.map(({ entries: _, ...group }) => group), ...unexamined] }
+    const groups = [...read.map(({ entries: _, ...group }) => group), ...unexamined]
+    const round = { from, to, groups, opened: this.#opened.latest }
     const { stamp, isFirst } = await this.#writer.append(
       round,
       read.flatMap(({ entries }) => entries),
@@ -250,6 +255,6 @@ class Archiver implements AsyncDisposable {
     // `onDamage` has warned of the damage already.
     if (!isNews || problem === FIRST_COPY || (damage !== undefined && problem === damage)) return
     if (warning === undefined) this.#options.onSaved?.(title)
-    else this.#client.logger.warn('the %s %s', title, sanitize(warning))
+    else this.#client.logger.warn('the %s %s', title, oneLine(warning))
   }
 }

@@ -42,7 +42,7 @@ export class GroupAccess {
     const errors: Error[] = []
     for (const member of [...members.filter((each) => !this.#failed.has(each)), ...this.#failed]) {
       try {
-        const result = await this.#withKey(member, read)
+        const result = await this.withKey(member, read)
         if (result !== undefined) return result
       } catch (error) {
         signal.throwIfAborted()
@@ -54,7 +54,8 @@ export class GroupAccess {
     throw errors.find((each) => !isRefusal(each)) ?? errors[0] ?? new MosaikError('ERR_UNREACHABLE', 'no member reports it')
   }
 
-  async #withKey<T>(member: PeerId, read: (source: Source) => Promise<T>): Promise<T> {
+  /** Calls `read` with each key that may fit, until the member accepts one. */
+  async withKey<T>(member: PeerId, read: (source: Source) => Promise<T>): Promise<T> {
     const { subject, keys } = this.found
     for (const key of this.#key === undefined ? keys : [this.#key]) {
       try {
@@ -70,6 +71,6 @@ export class GroupAccess {
       subject.kind === 'group'
         ? 'key; pass --group-secret the text that its members pass to groupKey()'
         : 'secret; pass it with --collection-secret'
-    throw new MosaikError('ERR_NOT_ALLOWED', `it has ${which} ${advice}`)
+    throw new MosaikError('ERR_NOT_ALLOWED', `it has ${which} ${advice}`, { value: 'InvalidProof' })
   }
 }

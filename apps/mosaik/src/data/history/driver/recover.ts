@@ -11,7 +11,7 @@ import { type Backup, isSavedKind, type SavedCollection, type SavedFile, type Sa
 import { savedAs } from '../../backup/save.ts'
 import { collectionTitle, passes, select } from '../../backup/selection.ts'
 import type { UnwrittenFile } from '../../backup/write.ts'
-import { stateIn } from '../../collections/copy.ts'
+import { emptyStateIn, type Opened, stateIn } from '../../collections/copy.ts'
 import type { Restorable } from '../logic/moments.ts'
 import { utcText } from '../logic/times.ts'
 import { logAt } from '../wire/names.ts'
@@ -70,11 +70,18 @@ export async function recover(history: History, moment: JudgedRound, options: Re
       continue
     }
     const items = [...state.items]
-    if (base.machine === undefined) collections.push(...collectionsOf(each, index, concatItems(items)))
+    if (base.machine === undefined) collections.push(...collectionsOf(each, index, concatItems(items), moment.opened?.[subject.group]))
     else groups.push({ ...factsOf(each, result), entries: items.length, items: concatItems(items) })
   }
   const selected = new Set(select([...collections, ...all.map(({ subject }) => subject)], history.options))
-  const backup = { createdAt: utcText(moment.from), collections: collections.filter((each) => selected.has(each)), groups, missing: [] }
+  const saved = new Set(collections.map(({ group }) => group))
+  const backup = {
+    createdAt: utcText(moment.from),
+    collections: collections.filter((each) => selected.has(each)),
+    groups,
+    missing: [],
+    emptyDatabases: [...selected].filter(({ kind, group }) => kind === 'database' && !saved.has(group)),
+  }
   const owned = replays.move()
   return { backup, files, [Symbol.asyncDispose]: () => owned.disposeAsync() }
 }
@@ -144,15 +151,20 @@ async function naming<T>({ subject }: Restorable, work: () => Promise<T>): Promi
   }
 }
 
-function collectionsOf({ subject, base }: Restorable, index: number, items: Uint8Array): SavedCollection[] {
+function collectionsOf({ subject, base }: Restorable, index: number, items: Uint8Array, opened: readonly Opened[] = []): SavedCollection[] {
   const state = subject as CollectionState
   const version = { lineage: base.lineage, index }
   if (subject.kind !== 'database') return [savedAs(state, { ...version, secret: undefined, ...splitSnapshot(subject.kind, items) })]
   const { collections, now } = splitDatabase({ ...version, items })
-  return collections
+  const written = collections
     .filter(({ kind }) => isSavedKind(kind))
     .map((each) => savedAs(stateIn(state, each), { ...version, secret: undefined, ...splitSnapshot(each.kind, each.items, now) }))
-    .filter((saved) => base.selection === undefined || passes(saved, base.selection))
+  // As in an ordinary backup, a collection that is open but unwritten is saved as empty, so that a restore clears it.
+  const existing = new Set(collections.map(({ id }) => id))
+  const unwritten = opened
+    .filter(({ id, kind }) => isSavedKind(kind) && !existing.has(id))
+    .map((each) => savedAs(emptyStateIn(state, each), { ...version, secret: undefined, count: 0, items: new Uint8Array() }))
+  return [...written, ...unwritten].filter((saved) => base.selection === undefined || passes(saved, base.selection))
 }
 
 function factsOf({ subject, base }: Restorable, { index, rulesVersion }: ReplayResult): Omit<SavedFile, 'bytes'> {

@@ -18,12 +18,20 @@ interface Timed {
   readonly to: number
 }
 
+/** Consecutive rounds in which a group was missing for the same reason. */
+interface Streak {
+  readonly reason: string
+  readonly rounds: number
+}
+
 export class Coverage {
   #span: Span | undefined
   #lastMoment: Timed | undefined
   #lastRound: Timed | undefined
-  /** What has been wrong since the last moment: for each group its first problem, and damaged files. */
+  /** What has been wrong since the last moment: for each group the problem that has lasted longest, and damaged files. */
   readonly #reasons = new Map<string, string>()
+  /** For each group that has been missing since the last moment: its present streak, and the rounds of its longest one. */
+  readonly #streaks = new Map<string, Streak & { readonly longest: number }>()
   /** The damage before the first moment. Other reasons are normal there, since `--keep` has deleted the bases of those rounds. */
   readonly #damage = new Set<string>()
 
@@ -39,7 +47,7 @@ export class Coverage {
     this.#lastRound = round
     if (previous !== undefined && round.epoch !== previous.epoch) this.#reasons.set(STEPPED_BACK, STEPPED_BACK)
     else if (previous !== undefined && round.from - previous.to > MOMENT_MS) this.#reasons.set(NO_ROUNDS, NO_ROUNDS)
-    for (const each of verdict.missing) this.#reasons.getOrInsert(each.subject.group, describeMissing(each))
+    for (const each of verdict.missing) this.#onMissing(each.subject.group, describeMissing(each))
     if (this.#span === undefined) for (const each of verdict.missing) if (each.isDamaged) this.#damage.add(describeMissing(each))
     if (!isMoment(verdict)) return undefined
 
@@ -48,6 +56,7 @@ export class Coverage {
     const reasons = this.#reasons.size === 0 ? [NO_ROUNDS] : [...this.#reasons.values()]
     this.#lastMoment = round
     this.#reasons.clear()
+    this.#streaks.clear()
     if (span !== undefined && last?.epoch === round.epoch && round.to - last.from <= MOMENT_MS) {
       this.#span = { ...span, to: round.to }
       return undefined
@@ -60,5 +69,14 @@ export class Coverage {
   end(): { readonly span: Span | undefined; readonly gapAfter: readonly string[] } {
     const isRecent = (this.#lastRound?.to ?? 0) - (this.#lastMoment?.from ?? -Infinity) <= MOMENT_MS
     return { span: this.#span, gapAfter: isRecent ? [] : [...this.#reasons.values()] }
+  }
+
+  /** A gap often begins with a passing reason, such as a lost connection or a first copy. */
+  #onMissing(group: string, reason: string): void {
+    const streak = this.#streaks.get(group)
+    const rounds = streak?.reason === reason ? streak.rounds + 1 : 1
+    const longest = Math.max(rounds, streak?.longest ?? 0)
+    this.#streaks.set(group, { reason, rounds, longest })
+    if (rounds === longest) this.#reasons.set(group, reason)
   }
 }

@@ -1,4 +1,5 @@
 /** Decides which groups can be restored at a round. A round at which all selected groups can is a *moment*. */
+import { oneLine } from '../../../terminal/text.ts'
 import { type Candidate, type CollectionFilter, collectionTitle, matches, passes } from '../../backup/selection.ts'
 import type { Base } from '../wire/base.ts'
 import type { GroupRound, Part, Round } from '../wire/rounds.ts'
@@ -33,7 +34,7 @@ export function isMoment({ restorable, missing }: Verdict): boolean {
 }
 
 export function describeMissing({ subject, problem }: Missing): string {
-  return `${collectionTitle(subject)}: ${problem}`
+  return `${collectionTitle(subject)}: ${oneLine(problem)}`
 }
 
 /** Returns the groups of a round that a filter selects. A word of `only` that names no group may name a collection of any database. */

@@ -1,7 +1,9 @@
 /** The contents of a history's log: a first line, and then one record for each round. docs/protocol/history.md describes them. */
 import { constants, crc32, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
+import type { GroupId } from '@mosaik/core'
 import type { LogObstacle, LogPosition } from '@mosaik/raft/internal'
 import type { Candidate } from '../../backup/selection.ts'
+import type { Opened } from '../../collections/copy.ts'
 import { checkFormat, HISTORY_FORMAT } from './version.ts'
 
 export const FIRST_LINE: Uint8Array = Buffer.from(`mosaik history ${HISTORY_FORMAT}\n`)
@@ -35,11 +37,15 @@ export interface GroupRound {
   readonly problem?: string
 }
 
+export type OpenedByDatabase = Readonly<Record<GroupId, readonly Opened[]>>
+
 /** One pass over all groups. A confirmed part has each write that was acknowledged before `from`, and none that was sent after `to`. */
 export interface Round {
   readonly from: number
   readonly to: number
   readonly groups: readonly GroupRound[]
+  /** The collections that the members of each database had open at the archiver's last poll. */
+  readonly opened?: OpenedByDatabase | undefined
 }
 
 export interface DecodedRound extends Round {
@@ -58,10 +64,13 @@ export interface DecodedLog {
 /** Encodes the rounds of one log. Each head is compressed with the previous one as its dictionary, so an idle group takes a few bytes. */
 export class RoundEncoder {
   #previous: Buffer | undefined
+  #opened: OpenedByDatabase | undefined
 
   /** `entries` are those of all parts, in their order. */
   encode(round: Round, entries: readonly Uint8Array[]): Buffer {
-    const json = Buffer.from(JSON.stringify(round))
+    // A database may have thousands of collections, so a head has `opened` only if that has changed.
+    const json = Buffer.from(JSON.stringify({ ...round, opened: round.opened === this.#opened ? undefined : round.opened }))
+    this.#opened = round.opened
     const head = zstdCompressSync(json, this.#previous && { dictionary: this.#previous })
     const plain = Buffer.concat(entries)
     const body = plain.length === 0 ? plain : zstdCompressSync(plain, { params: FAST })
@@ -88,7 +97,7 @@ export function decodeLog(contents: Uint8Array, file: string): DecodedLog {
     const end = bodyAt + bytes.readUInt32BE(at + 4)
     if (end > bytes.length || checksumOf(bytes.subarray(at, end)) !== bytes.readUInt32BE(at + LENGTHS_BYTES)) break
     previous = zstdDecompressSync(bytes.subarray(at + PREFIX_BYTES, bodyAt), previous && { dictionary: previous })
-    rounds.push({ ...(JSON.parse(previous.toString()) as Round), body: bytes.subarray(bodyAt, end) })
+    rounds.push({ opened: rounds.at(-1)?.opened, ...(JSON.parse(previous.toString()) as Round), body: bytes.subarray(bodyAt, end) })
     at = end
   }
   return { rounds, goodBytes: at, isCutShort: at < bytes.length || rounds.length === 0 }
