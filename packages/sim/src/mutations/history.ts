@@ -8,7 +8,7 @@ export const HISTORY_FAULTS: readonly Fault[] = [
     find: 'await receive()\n    await strongRead()',
     replacement: 'await receive()',
     invariant: 'moments-are-right',
-    seed: 2,
+    seed: 10,
   },
   {
     name: 'replay-skips-the-first-entry',
