@@ -172,18 +172,23 @@ it('filters know secret names, and a database that they leave out need not be re
       expect(await save({ ...filter, secrets: ['own'] })).toMatchObject({ collections: [{ entries: 1 }], missing: [] })
   }))
 
-it('a backup is incomplete if a secret fits nothing, because its database may be down', () =>
+it('a backup is incomplete if none of its secrets fits, and warns of a single one that does not', () =>
   inWorld(async ({ node, save }) => {
     const network = await node()
     await network.database('open').writer(defineMap('prices')).insert(1, 1)
-    await network.database('vault', { secret: 'sesame' }).writer(defineMap('cards')).insert(1, 1)
+    const leftOut = []
+    const missing = async (options) => (await save({ ...options, onLeftOut: (title) => leftOut.push(title) })).missing
+    expect(await missing({ secrets: ['down'] })).toMatchObject([{ title: 'secret 1 of --collection-secret' }])
+    expect(await missing({ secrets: ['down'], exclude: ['archive'] })).toEqual([])
+    expect(await missing({ secrets: ['down'], only: ['open'] })).toEqual([])
+
     await network.database('empty', { secret: 'unused' }).ready()
-    const missing = async (options) => (await save(options)).missing.map(({ title }) => title)
-    expect(await missing({ secrets: ['sesame', 'unused'] })).toEqual([])
-    expect(await missing({ secrets: ['sesame', 'unused', 'down'] })).toContain('secret 3 of --collection-secret')
+    expect(await missing({ secrets: ['unused'] })).toEqual([])
+    await network.database('vault', { secret: 'sesame' }).writer(defineMap('cards')).insert(1, 1)
     expect(await missing({ secrets: ['sesame', 'unused'], exclude: ['vault'] })).toEqual([])
-    expect(await missing({ secrets: ['sesame', 'unused', 'down'], exclude: ['archive'] })).toEqual([])
-    expect(await missing({ secrets: ['sesame', 'unused', 'down'], only: ['open'] })).toEqual([])
+    expect(leftOut).toEqual([])
+    expect(await missing({ secrets: ['sesame', 'unused', 'down'] })).toEqual([])
+    expect(leftOut).toContain('the data of secret 3 of --collection-secret')
   }))
 
 it('a command uses the definition of a member that has opened the queue', () =>

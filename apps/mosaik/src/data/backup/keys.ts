@@ -8,7 +8,7 @@ import { firstOf } from '../collections/copy.ts'
 import { isWrongKey, retryEarlyTicket } from '../collections/tickets.ts'
 import type { Failure } from './file.ts'
 import { type GroupOptions, membersOf, type OwnGroup } from './groups.ts'
-import { type Candidate, type CollectionFilter, matches, passes } from './selection.ts'
+import { type Candidate, matches, passes } from './selection.ts'
 
 export interface KnownGroups {
   /** The open groups that hold no collection, selected or not. */
@@ -50,13 +50,14 @@ export async function spareKeys(client: NetworkClient, { own, others }: KnownGro
 }
 
 /**
- * Returns a failure for each of `--collection-secret` that has opened no collection or database, unless it may be that of one which was
- * not copied. `opened` has the secret of each group that was copied, and `known` all groups of which the backup knows.
+ * Finds the values of `--collection-secret` that have opened nothing, and cannot be those of groups that were not copied. They are failures
+ * if no secret has fitted. Otherwise they only cause a warning, because the secrets may be a list to try, as during a rotation. `opened`
+ * has the secret of each group that was copied, and `known` all groups of which the backup knows.
  */
 export function spareSecrets(
   opened: ReadonlyMap<GroupId, string | undefined>,
   known: readonly Candidate[],
-  { secrets, only, exclude }: CollectionFilter & { readonly secrets: readonly string[] },
+  { secrets, only, exclude, onLeftOut }: GroupOptions & { readonly secrets: readonly string[] },
 ): Failure[] {
   if (only.length > 0) return []
   const spare = new Set(secrets).difference(new Set(opened.values()))
@@ -64,7 +65,10 @@ export function spareSecrets(
   const untried = new Set(mayHaveSecret.map(({ group }) => group)).difference(opened)
   const unknownWords = exclude.filter((word) => !known.some((each) => matches(each, word)))
   if (spare.size <= untried.size + unknownWords.length) return []
-  return Array.from(spare, (secret) => ({ title: `secret ${secrets.indexOf(secret) + 1} of --collection-secret`, reason: NO_COLLECTION }))
+  const titles = Array.from(spare, (secret) => `secret ${secrets.indexOf(secret) + 1} of --collection-secret`)
+  if (secrets.every((secret) => spare.has(secret))) return titles.map((title) => ({ title, reason: NO_COLLECTION }))
+  for (const title of titles) onLeftOut?.(`the data of ${title}`, NO_COLLECTION)
+  return []
 }
 
 /** Begins a stale copy with each key, which needs no leader, and gives it up at once. */
