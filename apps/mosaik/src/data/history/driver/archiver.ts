@@ -87,8 +87,7 @@ class Archiver implements AsyncDisposable {
         this.#lastCopies.set(isOnDisk, result)
         return result
       },
-      onDamage: (subject, problem) =>
-        client.logger.warn('the %s needs a new copy, because %s', collectionTitle(subject), oneLine(problem)),
+      onDamage: (subject, problem) => client.logger.warn('the %s needs a new copy, because %s', collectionTitle(subject), oneLine(problem)),
       fail: (error) => this.#ending.abort(error),
     }
   }
