@@ -6,7 +6,7 @@ import { invalidOption } from '../errors.ts'
 import { createScreen, progressLine } from '../terminal/screen.ts'
 import { quoted } from '../terminal/text.ts'
 
-/** Time between two lines of progress where stderr is no terminal, ms. */
+/** Time between two lines of progress when stderr is not a terminal, ms. */
 const NOTE_MS = 5_000
 
 export function timeOf(flag: string, text: string): number {
@@ -15,7 +15,7 @@ export function timeOf(flag: string, text: string): number {
   return time.ms
 }
 
-/** It is no error, because the archiver's clock may be ahead of this host's. */
+/** A time in the future causes only a warning, because the archiver's clock may be ahead of this host's. */
 export function warnIfFuture({ logger }: Run, flag: string, time: number): void {
   if (time <= systemClock.now()) return
   const advice = 'a time without a zone is local, and one without a date is of today, unless you write "yesterday 14:02"'

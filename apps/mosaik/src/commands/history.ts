@@ -114,12 +114,12 @@ async function checkLag({ output, logger }: Run, opened: History, maxLag: number
   if (-lag > Math.max(maxLag, MOMENT_MS))
     throw new MosaikError('ERR_UNHEALTHY', `${newest}, which is in the future; check the clocks of this host and of the archiver`)
   if (lag <= maxLag) {
-    if (last.missing.some(({ isDamaged }) => isDamaged)) logger.warn('the last round is no moment%s', explain(last))
+    if (last.missing.some(({ isDamaged }) => isDamaged)) logger.warn('the last round cannot be restored%s', explain(last))
     return output.say(`${newest}, ${formatDuration(lag)} ago`)
   }
   const cause = isMoment(last)
     ? '. Check that the archiver runs, and that its files are copied'
-    : `. The last round is no moment${explain(last)}`
+    : `. The last round cannot be restored${explain(last)}`
   throw new MosaikError('ERR_UNHEALTHY', `${newest}, which is ${formatDuration(lag)} old${cause}`)
 }
 

@@ -41,7 +41,7 @@ function checkKept({ run, archiver }: HistoryScene, rounds: readonly JudgedRound
     const stored = rounds.find((round) => isSame(round, reported))
     if (stored !== undefined && isWhole(stored)) continue
     const why = stored?.missing.map(({ problem }) => problem).join('; ') ?? 'the directory lacks it'
-    run.violate('moments-stay', `the round that was saved at ${reported.window.to} ms is no moment: ${why}`)
+    run.violate('moments-stay', `the round that was saved at ${reported.window.to} ms cannot be restored: ${why}`)
   }
 }
 

@@ -29,7 +29,7 @@ const NO_COLLECTION = 'it fits no running database or collection, whose members 
 export async function spareKeys(client: NetworkClient, { own, others }: KnownGroups, options: GroupOptions): Promise<Failure[]> {
   const { groupSecrets = [], only, exclude } = options
   const spare = new Set(groupSecrets)
-  // Of the words of `only`, just the name of a group can also stand for a group that is down.
+  // A name in `only` may also select a group of that name which is down. An id or a collection's name cannot.
   if (only.length > 0 && !own.some(({ name }) => name !== undefined && only.includes(name))) return []
   // A single key either fits the selected group, or that group is missing.
   if (spare.size === 1 && own.some((each) => passes(each, options) && each.state.machine !== 'none')) return []

@@ -1,4 +1,4 @@
-/** Keeps a history current. The archiver is no member of any group: it reads each group's log from one of its members. */
+/** Keeps a history current. The archiver is not a member of any group: it reads each group's log from one of its members. */
 import { type GroupId, shortId, sleep } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import { type NetworkClient, refreshMembers } from '../../../connect.ts'
@@ -59,7 +59,7 @@ class Archiver implements AsyncDisposable {
   readonly #groups = new Map<GroupId, FollowedGroup>()
   /** The last copy of a state in memory, and of one on disk. */
   readonly #lastCopies = new Map<boolean, Promise<unknown>>()
-  /** What has last been logged about each group. */
+  /** The warning that was last logged for each group, or undefined while it is saved. */
   readonly #reported = new Map<GroupId, string | undefined>()
   /** The groups that the catalog had before the last poll. */
   #announced = new Set<GroupId>()

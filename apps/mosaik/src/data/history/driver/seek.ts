@@ -54,14 +54,14 @@ export async function newestState(history: History, warn?: (text: string) => voi
   const { moment, partial, last } = await latestMoment(history)
   const isNear = ({ epoch, to }: JudgedRound): boolean => epoch === moment.epoch && to - moment.to <= MOMENT_MS
   if (isNear(partial)) {
-    if (!isNear(last)) warn?.(`the archiver ran until ${utcText(last.to)}, but its last round is no moment${explain(last)}`)
+    if (!isNear(last)) warn?.(`the archiver ran until ${utcText(last.to)}, but its last round cannot be restored${explain(last)}`)
     return moment
   }
   const message = `the last moment with all groups is ${utcText(moment.to)}, which you can pass to --at. Some groups reach up to ${utcText(partial.to)}`
   throw new MosaikError('ERR_NOT_FOUND', message + explain(partial))
 }
 
-/** Returns the end of a message that says why a round is no moment. */
+/** Returns the end of a message that says why a round cannot be restored. */
 export function explain(round: JudgedRound | undefined): string {
   if (round === undefined) return ''
   if (round.selected.length === 0) return '. It has no group, or --only and --exclude select none'

@@ -28,7 +28,7 @@ export class Coverage {
   #span: Span | undefined
   #lastMoment: Timed | undefined
   #lastRound: Timed | undefined
-  /** What has been wrong since the last moment: for each group the problem that has lasted longest, and damaged files. */
+  /** The reasons for the present gap: each group's longest problem, and the damaged files. */
   readonly #reasons = new Map<string, string>()
   /** For each group that has been missing since the last moment: its present streak, and the rounds of its longest one. */
   readonly #streaks = new Map<string, Streak & { readonly longest: number }>()
