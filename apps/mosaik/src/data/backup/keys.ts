@@ -35,8 +35,7 @@ export async function spareKeys(client: NetworkClient, { own, others }: KnownGro
   if (spare.size === 1 && own.some((each) => passes(each, options) && each.state.machine !== 'none')) return []
   // Each group whose key cannot be tried accounts for one key.
   const leftOut = new Set(others.filter((each) => each.kind === 'group' && !passes(each, options)).map(({ group }) => group))
-  const unknownWords = exclude.filter((word) => ![...own, ...others].some((each) => matches(each, word)))
-  let untried = leftOut.size + unknownWords.length
+  let untried = leftOut.size + countUnknown(exclude, [...own, ...others])
   for (const group of own) {
     if (spare.size === 0) break
     const trial = await tryKeys(client, group, options)
@@ -63,12 +62,16 @@ export function spareSecrets(
   const spare = new Set(secrets).difference(new Set(opened.values()))
   const mayHaveSecret = known.filter(({ kind, definition }) => kind !== 'group' && definition?.hasSecret !== false)
   const untried = new Set(mayHaveSecret.map(({ group }) => group)).difference(opened)
-  const unknownWords = exclude.filter((word) => !known.some((each) => matches(each, word)))
-  if (spare.size <= untried.size + unknownWords.length) return []
+  if (spare.size <= untried.size + countUnknown(exclude, known)) return []
   const titles = Array.from(spare, (secret) => `secret ${secrets.indexOf(secret) + 1} of --collection-secret`)
   if (secrets.every((secret) => spare.has(secret))) return titles.map((title) => ({ title, reason: NO_COLLECTION }))
   for (const title of titles) onLeftOut?.(`the data of ${title}`, NO_COLLECTION)
   return []
+}
+
+/** Counts the words that match nothing. Each may exclude a group that is down, and so accounts for one key. */
+function countUnknown(words: readonly string[], known: readonly Candidate[]): number {
+  return words.filter((word) => !known.some((each) => matches(each, word))).length
 }
 
 /** Begins a stale copy with each key, which needs no leader, and gives it up at once. */
