@@ -13,9 +13,13 @@ export interface Service {
 }
 
 /** Returns a test that runs `body` on simulated replicas with the database `app`. */
-export function onService(options: SimNodeOptions & { replicas: number }, body: (service: Service) => Promise<void>): () => Promise<void> {
+export function onService(
+  options: SimNodeOptions & { replicas: number },
+  body: (service: Service) => Promise<void>,
+  latency = { min: 0.2, max: 1 },
+): () => Promise<void> {
   return async () => {
-    await using world = simWorld({ seed: 1, latency: { min: 0.2, max: 1 } })
+    await using world = simWorld({ seed: 1, latency })
     const [nodes, logged]: [Network[], string[]] = [[], []]
     const note = (...parts: unknown[]): void => void logged.push(format(...parts))
     const logger = { debug() {}, info() {}, warn: note, error: note }

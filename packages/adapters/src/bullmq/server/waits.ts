@@ -63,6 +63,16 @@ export class QueueWaits {
     asking.set(holder, this.#clock.monotonic() + TURN_MS)
   }
 
+  /**
+   * Wakes workers for the jobs of a round that has not committed yet, so that their requests travel during the commit.
+   * Those requests run in a later round. If this round fails, they find no job, and the workers return to the line.
+   */
+  wakeEarly(q: QueueState): void {
+    const line = this.#lines.get(q.name)
+    if (line === undefined || line.workers.size === 0) return
+    this.#wakeWorkers(q, line)
+  }
+
   /** Ends the waits of a queue that are due, and sets its timer. */
   review(queue: string): void {
     const line = this.#lines.get(queue)
