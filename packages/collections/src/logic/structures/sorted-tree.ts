@@ -172,10 +172,14 @@ export class SortedTree<V> {
     }
   }
 
-  /** Returns the number of keys below `before`. It visits each leaf that has such keys, but not the keys themselves. */
-  countBelow(before: string): number {
+  /** Returns the number of keys from `from` that are below `before`. It visits each leaf that has such keys, but not the keys themselves. */
+  countBelow(before: string, from: string = ''): number {
     let count = 0
-    for (const leaf of leavesDown(this.#root, before)) count += count === 0 ? leaf.lowerBound(before) : leaf.keys.length
+    for (const leaf of leavesOf(this.#root, from)) {
+      const end = leaf.lowerBound(before)
+      count += end - leaf.lowerBound(from)
+      if (end < leaf.keys.length) break
+    }
     return count
   }
 
