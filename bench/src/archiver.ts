@@ -52,13 +52,7 @@ export async function startArchiver(directory: string, port: number, hasSql: boo
   if (child.exitCode !== null) throw new Error(`the archiver has exited with ${child.exitCode}`)
   return {
     pid: child.pid as number,
-    async caughtUp() {
-      const since = Date.now()
-      while (!momentsIn(directory).some(({ from }) => from > since)) {
-        if (Date.now() - since > PATIENCE_MS) throw new Error(`the archiver has saved no moment for ${PATIENCE_MS / 1_000} s`)
-        await pause(1_000)
-      }
-    },
+    caughtUp: () => caughtUp(directory),
     lags(from, to) {
       const moments = momentsIn(directory).map((round) => ({ ...round, at: writtenAt.find((at) => at >= round.to) ?? Infinity }))
       const lags: number[] = []
@@ -70,6 +64,15 @@ export async function startArchiver(directory: string, port: number, hasSql: boo
       child.kill()
       await exited
     },
+  }
+}
+
+/** Resolves when the archiver that writes `directory` has saved all earlier writes. */
+export async function caughtUp(directory: string): Promise<void> {
+  const since = Date.now()
+  while (!momentsIn(directory).some(({ from }) => from > since)) {
+    if (Date.now() - since > PATIENCE_MS) throw new Error(`the archiver has saved no moment for ${PATIENCE_MS / 1_000} s`)
+    await pause(1_000)
   }
 }
 

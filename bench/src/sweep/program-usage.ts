@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
@@ -8,8 +8,16 @@ import { pathToFileURL } from 'node:url'
 
 const TIMEOUT_MS = 90_000
 
-/** Runs Node with `args`, and returns what that process has used. `stdin` is a path. Rejects unless the exit code is 0. */
-export async function usageOf(args: readonly string[], directory: string, stdin: string = devNull): Promise<NodeJS.ResourceUsage> {
+export interface Run {
+  readonly directory: string
+  /** The path of the standard input. */
+  readonly stdin?: string | undefined
+  /** For a program that runs until it is stopped. This is called at its first output, and the program gets SIGTERM afterwards. */
+  readonly meanwhile?: () => Promise<void>
+}
+
+/** Runs Node with `args`, and returns what that process has used. Rejects unless the exit code is 0. */
+export async function usageOf(args: readonly string[], { directory, stdin = devNull, meanwhile }: Run): Promise<NodeJS.ResourceUsage> {
   const hook = join(directory, 'hook.mjs')
   const result = join(directory, 'usage.json')
   writeFileSync(
@@ -25,8 +33,18 @@ export async function usageOf(args: readonly string[], directory: string, stdin:
   })
   let errors = ''
   child.stdout?.resume()
+  if (meanwhile !== undefined) child.stdout?.once('data', () => void accompany(child, meanwhile))
   child.stderr?.on('data', (text) => (errors += text))
   const [code] = (await once(child, 'close')) as [number | null]
   if (code !== 0) throw new Error(`exit code ${code}: ${errors.trim().slice(-150)}`)
   return JSON.parse(readFileSync(result, 'utf8')) as NodeJS.ResourceUsage
+}
+
+async function accompany(child: ChildProcess, meanwhile: () => Promise<void>): Promise<void> {
+  try {
+    await meanwhile()
+  } catch (error) {
+    child.emit('error', error)
+  }
+  child.kill()
 }

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { usageOf } from './program-usage.ts'
+import { type Run, usageOf } from './program-usage.ts'
 import { type RedisCommand, timeRedis } from './redis-baseline.ts'
 import type { Rig } from './rig.ts'
 import { settle, timeBest, timeOnce } from './stopwatch.ts'
@@ -39,11 +39,8 @@ interface CallsOptions {
   readonly width?: number
 }
 
-interface ProgramOptions {
-  readonly directory: string
+interface ProgramOptions extends Run {
   readonly units?: number
-  /** The path of the standard input. */
-  readonly stdin?: string | undefined
   /** Whether a Node that runs nothing is the baseline. */
   readonly hasBaseline?: boolean
 }
@@ -87,13 +84,13 @@ export class Sheet {
   }
 
   /** Runs Node with `args`, and takes the CPU time and memory of that process. */
-  program(name: string, args: readonly string[], { directory, units = 1, stdin, hasBaseline = false }: ProgramOptions): Promise<void> {
+  program(name: string, args: readonly string[], { units = 1, hasBaseline = false, ...run }: ProgramOptions): Promise<void> {
     const usOf = ({ userCPUTime, systemCPUTime }: NodeJS.ResourceUsage): number => (userCPUTime + systemCPUTime) / units
     return this.#add(name, async () => {
-      const usage = await usageOf(args, directory, stdin)
+      const usage = await usageOf(args, run)
       const figure = { us: usOf(usage), peakMib: usage.maxRSS / 1_024 }
       if (!hasBaseline) return figure
-      return { ...figure, baseline: 'bare Node', baselineUs: usOf(await usageOf(['--input-type=module', '-e', ''], directory)) }
+      return { ...figure, baseline: 'bare Node', baselineUs: usOf(await usageOf(['--input-type=module', '-e', ''], run)) }
     })
   }
 

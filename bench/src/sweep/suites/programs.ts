@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { defineMap, defineWorkQueue, groupKey } from '@mosaik/node'
+import { defineMap, defineWorkQueue, groupKey, type Network } from '@mosaik/node'
 import { openSql } from '@mosaik/sqlite'
 import { key, order, times } from '../inputs.ts'
 import type { Rig } from '../rig.ts'
@@ -14,7 +14,12 @@ export const PROGRAM_SUITES: readonly Suite[] = [
   { name: 'start', n: 2, of: 'nodes', isCold: true, run: starts },
 ]
 
-const PROGRAM = 'bin/mosaik.js'
+export const PROGRAM: string = 'bin/mosaik.js'
+
+/** Returns the flags with which the command finds `network`. */
+export function flagsFor(rig: Rig, network: Network): string[] {
+  return ['--network-id', rig.networkName, '--peers', String(network.local.addresses[0]), '--zero-config', 'off']
+}
 
 async function commands(sheet: Sheet, rig: Rig, n: number): Promise<void> {
   const { network, db } = await rig.replica({ dataDir: rig.directory() })
@@ -31,7 +36,7 @@ async function commands(sheet: Sheet, rig: Rig, n: number): Promise<void> {
   writeFileSync(lines, times(n, (i) => JSON.stringify({ key: key(i), value: order(i) })).join('\n'))
   writeFileSync(dump, `BEGIN;\n${inserts.join('\n')}\nCOMMIT;\n`)
 
-  const flags = ['--network-id', rig.networkName, '--peers', String(network.local.addresses[0]), '--zero-config', 'off']
+  const flags = flagsFor(rig, network)
   const run = (name: string, units: number, args: readonly string[], stdin?: string): Promise<void> =>
     sheet.program(name, [join(rig.dist, PROGRAM), ...args, ...flags], { directory, units, stdin })
   await run('map import of JSON lines', n, ['map', 'orders', 'import', lines])
