@@ -128,8 +128,9 @@ it("shows a request's session, rate limit and SQL, without their keys and argume
     '    web: CLIENT INSERT',
   ])
   expect(printed.find(({ name }) => name === 'SELECT')?.attributes).toMatchObject({
-    'db.query.text': "SELECT json_extract('{}', ?)",
+    'db.query.text': 'SELECT json_extract(?, ?)',
     'error.type': 'SQLITE_ERROR',
   })
+  expect(printed.find(({ name }) => name === 'INSERT')?.attributes['db.query.text']).toBe('INSERT INTO "orders" VALUES (?), (?), ? (?)')
   expect(stdout).not.toContain('private')
 })

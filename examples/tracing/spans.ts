@@ -83,8 +83,16 @@ createDatabaseSpans<CollectionTrace>('mosaik.collections.call', ({ name, operati
   { 'db.system.name': 'mosaik', 'db.operation.name': operation, 'db.collection.name': name },
 ])
 
+/** Matches a quoted name, which it captures, or else a comment, a text or a number. */
+const SQL_TOKEN = /("[^"]*"|`[^`]*`|\[[^\]]*\])|--[^\n]*|\/\*[^]*?(?:\*\/|$)|(?:'[^']*'?)+|(?<![\w?$:@])\.?\d[\w.]*/g
+
+/** Replaces each literal and comment with `?`, because they may contain personal data. */
+function masked(statement: string): string {
+  return statement.replaceAll(SQL_TOKEN, (_, name: string | undefined) => name ?? '?')
+}
+
 createDatabaseSpans<SqlTransactionTrace>('mosaik.sql.transaction', () => ['TRANSACTION', { 'db.system.name': 'sqlite' }])
 createDatabaseSpans<SqlStatementTrace>('mosaik.sql.statement', ({ statements }) => {
   const operation = statements.length === 1 ? (/^\w+/.exec(statements[0] ?? '')?.[0].toUpperCase() ?? 'SQL') : 'BATCH'
-  return [operation, { 'db.system.name': 'sqlite', 'db.operation.name': operation, 'db.query.text': statements.join('; ') }]
+  return [operation, { 'db.system.name': 'sqlite', 'db.operation.name': operation, 'db.query.text': statements.map(masked).join('; ') }]
 })

@@ -34,7 +34,7 @@ const store = sessionStore(db, { timeout: '30s' })
 app.use(session({ secret: 'x', store, resave: false, saveUninitialized: true, genid: () => 'private id' }))
 app.get('/order', async (request, response) => {
   using transaction = await sql.transaction()
-  await transaction.execute('INSERT INTO orders VALUES (?)', ['private item'])
+  await transaction.execute(`INSERT INTO "orders" VALUES (?), ('Kim''s private item'), /* a private note */ (4.2)`, ['private item'])
   await transaction.commit()
   await assert.rejects(sql.execute("SELECT json_extract('{}', ?)", ['private path']), /private path/)
   Object.assign(request.session, { ordered: 'private item' })
