@@ -25,6 +25,16 @@ describe('the examples', () => {
     expect(here).not.toBe(there)
   })
 
+  it("share the README's Map between two terminals, and keep it while one of them restarts", async () => {
+    const ann = start('examples/visits.ts', 'ann')
+    await ann.first(/^\{ ann: 1 \}$/m)
+    const bob = start('examples/visits.ts', 'bob')
+    await Promise.all([ann, bob].map((terminal) => terminal.first(/^\{ ann: 1, bob: 1 \}$/m)))
+    ann.interrupt()
+    expect(await ann.ended).toBe(0)
+    await start('examples/visits.ts', 'ann').first(/^\{ ann: 2, bob: 1 \}$/m)
+  })
+
   it('leave on Ctrl+C', async () => {
     const terminal = start('examples/tutorials/collections/prices.ts')
     await terminal.first(/ sells at /)

@@ -39,9 +39,3 @@ it('the README has the rates of bench/README.md; `pnpm test tools/test/readme -u
   expect(read('README.md')).toMatch(table)
   await expect(read('README.md').replace(table, rows.join(''))).toMatchFileSnapshot(join(root, 'README.md'))
 })
-
-it('the README names the versions that docs/from-sqlite.md gives as tested', () => {
-  const named = Array.from(read('README.md').matchAll(/([\w-]+) \(tested with ([\d.]+)\)/g), ([, name, version]) => `${name} ${version}`)
-  expect(named).toHaveLength(2)
-  for (const each of named) expect(read('docs/from-sqlite.md')).toContain(each)
-})

@@ -1,5 +1,6 @@
 # The continuous backup. Apply it together with backup.yaml, which has the claim `shop-backups`.
 # Choose a storage class that does not share the fate of the replicas' volumes, such as a file share in another place.
+# User 1000 must be able to write to the share. By default, Kubernetes ignores `fsGroup` for a ReadWriteMany volume.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,10 +1,11 @@
 # Choose a storage class that does not share the fate of the replicas' volumes, such as a file share in another place.
+# User 1000 must be able to write to the share. By default, Kubernetes ignores `fsGroup` for a ReadWriteMany volume.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: shop-backups
 spec:
-  accessModes: [ReadWriteMany] # a restore may run on another machine
+  accessModes: [ReadWriteMany] # a restore may run on another host
   resources:
     requests: { storage: 100Gi } # for the 32 backups that are kept
 ---
