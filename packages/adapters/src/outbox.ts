@@ -30,10 +30,21 @@ interface ObservableSql extends OutboxSql {
 }
 
 /**
- * Opens the outbox of a queue in `db`, and creates the table `mosaik_jobs` if it is missing. Until the outbox or `db` closes, this
- * node hands committed jobs over to the queue. A queue must have only one SQL database.
+ * Opens an outbox, through which SQL transactions can add and complete the jobs of a queue in `db`. It creates the table
+ * `mosaik_jobs` if that is missing. Until the outbox or `db` closes, this node hands committed jobs over to the queue. A queue
+ * must have only one SQL database.
  *
  * Rejects with `ERR_INVALID_OPTION`, or like a write of `sql`.
+ *
+ * @example
+ * ```ts
+ * import { openOutbox } from 'mosaik/adapters/outbox'
+ * import { openSql } from 'mosaik/sqlite'
+ *
+ * const sql = openSql(network, { key: groupKey('the secret of the shop') })
+ * const mails = await openOutbox(sql, network.database('shop'), defineWorkQueue<{ order: number }>('mails'))
+ * await sql.batch([['INSERT INTO orders (id) VALUES (?)', [7]], mails.toAdd({ order: 7 })])
+ * ```
  */
 export async function openOutbox<T, R, Input = never>(
   sql: OutboxSql,

@@ -39,6 +39,15 @@ import type {
  * - If another node writes a value that does not fit this node's schema, the value is kept as it is, with a warning.
  *
  * All `define…` functions throw `ERR_INVALID_OPTION` for invalid arguments.
+ *
+ * @example
+ * ```ts
+ * import { z } from 'zod'
+ *
+ * const Stock = defineMap<string, number>('stock') // only the compiler checks these types
+ * const Users = defineMap('users', { key: z.string(), value: z.object({ name: z.string() }) }) // each write is checked too
+ * await network.database('shop').writer(Users).set('kim', { name: 'Kim' })
+ * ```
  */
 export function defineMap<K, V, KeyInput = never, ValueInput = never>(
   name: string,
@@ -108,9 +117,16 @@ export function definePriorityQueue<P extends Priority, K, V, PriorityInput = ne
 /**
  * Defines a set of locks, each of which has a name of its own. Throws `ERR_INVALID_OPTION` for invalid arguments.
  *
- * A lock excludes other holders within a lineage. Without `replicas` or `quorum`, each side of a long partition grants
- * locks. A lineage that continues another one grants nothing until the leases that it has inherited have run out. With
- * a `quorum` above 1, such a lineage and one that starts in memory grant nothing in their first 20 s.
+ * A lock excludes other holders within a lineage. Set `replicas` if two holders would do harm: with `quorum: 1`, each side of a
+ * long partition grants locks, and without either option that can happen in rare cases. A lineage that continues another one
+ * grants nothing until the leases that it has inherited have run out. With a `quorum` above 1, such a lineage and one that starts
+ * in memory grant nothing in their first 20 s.
+ *
+ * @example
+ * ```ts
+ * const locks = network.database('shop').writer(defineLocks('locks'))
+ * await using lock = await locks.acquire('printer')
+ * ```
  */
 export function defineLocks(name: string, options?: CollectionOptions): Definition<LocksReader, LocksWriter>
 export function defineLocks(name: string, options?: CollectionOptions, misplaced?: unknown): Definition<LocksReader, LocksWriter> {
@@ -121,6 +137,12 @@ export function defineLocks(name: string, options?: CollectionOptions, misplaced
 /**
  * Defines a replicated log with named cursors. Names and types work as in `defineMap`. Every member holds all entries in
  * memory, up to the limits of `retention`, which does not wait for cursors.
+ *
+ * @example
+ * ```ts
+ * const orders = network.database('shop').writer(defineTopic<string>('orders'))
+ * await orders.append('tea')
+ * ```
  */
 export function defineTopic<T, Input = never>(
   name: string,
@@ -134,11 +156,13 @@ export function defineTopic<T, Input = never>(
  * Defines a replicated queue of jobs, whose data has the type `T` and whose results have the type `R`. A result may
  * always be `undefined`. Names and types work as in `defineMap`.
  *
+ * @example
  * ```ts
- * const mails = collections.writer(defineWorkQueue<Mail, string>('mails', {}, { attempts: 5 }))
- * await using worker = mails.work((job) => send(job.data, job.signal), { concurrency: 8 })
- * const { id } = await mails.add(mail, { delay: '10m' })
- * console.log(await mails.result(id))
+ * const Mails = defineWorkQueue<{ to: string }, string>('mails', {}, { attempts: 5 })
+ * const mails = network.database('shop').writer(Mails)
+ * mails.work(({ data }) => `sent to ${data.to}`)
+ * const { id } = await mails.add({ to: 'kim' })
+ * console.log(await mails.result(id)) // sent to kim
  * ```
  */
 export function defineWorkQueue<T, R = void, Input = never>(

@@ -40,8 +40,20 @@ export type AgreedTime = Pick<ApplyContext, 'now' | 'seed'>
  */
 export interface Machine<Command, Query, Result, Reply = void> {
   /**
-   * The machine's name. Name and `version` are part of the group's id, so nodes with different machines never join the
+   * The state machine's name. Name and `version` are part of the group's id, so nodes with different state machines never join the
    * same group.
+   *
+   * @example
+   * ```ts
+   * let total = 0
+   * const counter = {
+   *   name: 'counter',
+   *   apply: (by: number) => (total += by),
+   *   query: (unit: string) => `${total} ${unit}`,
+   *   snapshot: () => total,
+   *   install: (state: number) => void (total = state),
+   * }
+   * ```
    */
   readonly name: string
   /** The machine's version. Another version is another group, which starts empty. To keep the data, raise `rulesVersion`. */

@@ -23,6 +23,14 @@ const PARTS: unique symbol = Symbol.for('mosaik.stream') as never
  *
  * The stream's id is `uniqueId(name)` or, with a version, `deriveId(uniqueId(name), 'v' + version)`. Throws
  * `ERR_INVALID_OPTION`.
+ *
+ * @example
+ * ```ts
+ * import { z } from 'zod'
+ *
+ * const Prices = defineStream<number>('prices') // only the compiler checks this type
+ * const Readings = defineStream('readings', z.object({ celsius: z.number() })) // each item is checked too
+ * ```
  */
 export function defineStream<T, Input = never>(
   name: string,

@@ -34,17 +34,50 @@ export interface Outbox<T, R, Input = never> extends AsyncDisposable {
   /**
    * Returns a statement that adds a job if its transaction commits. Throws `ERR_INVALID_DATUM` and `ERR_INVALID_OPTION` as `add`
    * rejects, and `ERR_TOO_LARGE` if the encoded job exceeds 1 MiB.
+   *
+   * @example
+   * ```ts
+   * import { openOutbox } from 'mosaik/adapters/outbox'
+   * import { openSql } from 'mosaik/sqlite'
+   *
+   * const sql = openSql(network, { key: groupKey('the secret of the shop') })
+   * const bookings = await openOutbox(sql, network.database('shop'), defineWorkQueue<{ order: number }>('bookings'))
+   * await sql.batch([['INSERT INTO orders (id) VALUES (?)', [7]], bookings.toAdd({ order: 7 }, { delay: '1m' })])
+   * ```
    */
   toAdd(data: T | Input, options?: OutboxAddOptions): JobStatement
   /**
    * Returns a statement that completes the job if its transaction commits. It fails with `SQLITE_CONSTRAINT` if another transaction
    * has done so, or if the outbox has noticed the job's removal. That error must roll the transaction back. Throws
    * `ERR_INVALID_DATUM` for an invalid `result`, and `ERR_TOO_LARGE` for one above 1 MiB.
+   *
+   * @example
+   * ```ts
+   * import { openOutbox } from 'mosaik/adapters/outbox'
+   * import { openSql } from 'mosaik/sqlite'
+   *
+   * const sql = openSql(network, { key: groupKey('the secret of the shop') })
+   * const bookings = await openOutbox(sql, network.database('shop'), defineWorkQueue<{ order: number }>('bookings'))
+   * bookings.work(async (job) => {
+   *   // The row is written exactly once, even if the handler runs again.
+   *   await sql.batch([['INSERT INTO ledger VALUES (?)', [job.data.order]], bookings.toComplete(job)])
+   * })
+   * ```
    */
   toComplete(job: RunningJob<T, R>, result?: R): JobStatement
   /**
-   * The queue's `work`, for handlers that use `toComplete`. It skips a job that is complete in SQL. After the commit of `toComplete`,
-   * an error of the handler is ignored.
+   * Starts a worker whose handler completes its jobs with `toComplete`. It is like the queue's `work`, but skips a job that is
+   * already complete in SQL. After the commit of `toComplete`, an error of the handler is ignored.
+   *
+   * @example
+   * ```ts
+   * import { openOutbox } from 'mosaik/adapters/outbox'
+   * import { openSql } from 'mosaik/sqlite'
+   *
+   * const sql = openSql(network, { key: groupKey('the secret of the shop') })
+   * const bookings = await openOutbox(sql, network.database('shop'), defineWorkQueue<{ order: number }>('bookings'))
+   * bookings.work(async (job) => void (await sql.batch([bookings.toComplete(job)])), { concurrency: 8 })
+   * ```
    */
   work(
     handler: (job: RunningJob<T, R>) => R | void | PromiseLike<R | void>,

@@ -73,9 +73,26 @@ export interface CollectionConditions {
   /**
    * Resolves when this replica has every write that was acknowledged before the call, so the reads that follow are
    * linearizable. It takes a round trip to a majority, and rejects with `ERR_OFFLINE` after `timeout` (default 15 s).
+   *
+   * @example
+   * ```ts
+   * const stock = network.database('shop').writer(defineMap<string, number>('stock'))
+   * await stock.when.current()
+   * console.log(stock.get('tea')) // includes what other nodes have just written
+   * ```
    */
   current(options?: CallOptions): Promise<void>
-  /** Resolves when `version` next changes, but not before the collection can be read. */
+  /**
+   * Waits for the collection's next change, that is, until `version` changes. It does not resolve before the collection can be
+   * read.
+   *
+   * @example
+   * ```ts
+   * const stock = network.database('shop').writer(defineMap<string, number>('stock'))
+   * await network.ready()
+   * while (!stock.has('tea')) await stock.when.updated()
+   * ```
+   */
   updated(options?: WaitOptions): Promise<void>
   /**
    * Resolves when this replica includes every write up to `version`. Local reads then work, even if the replica has yet to catch up.

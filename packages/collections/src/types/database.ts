@@ -24,6 +24,11 @@ export interface DatabaseOptions
   /**
    * Whether this node uses the database as a *client*: it stays outside the group, holds only the collections that it opens, and
    * may exit at any moment. Only `secret` and `requireTicket` then apply. Default: the network's option `client`.
+   *
+   * @example
+   * ```ts
+   * const db = network.database('shop', { client: true })
+   * ```
    */
   client?: boolean
   /** Consensus settings, as in `groups.join`. */
@@ -64,7 +69,17 @@ export interface Database extends Collections {
     definition: Definition<R, W>,
     options?: OpenOptions & { copy?: Copy },
   ): false extends Copy ? WithoutCopy<R> : R
-  /** Opens a handle for reading and writing. See `reader` for `copy`. */
+  /**
+   * Opens a collection of this database for reading and writing. With `copy: false`, a client does not hold a copy of it, and the
+   * handle has no synchronous reads.
+   *
+   * @example
+   * ```ts
+   * const db = network.database('shop')
+   * const flags = db.writer(defineMap<string, boolean>('flags')) // read it with get
+   * const logins = db.writer(defineMap<string, string>('logins'), { copy: false }) // read it with fetch
+   * ```
+   */
   writer<R, W, Copy extends boolean = true>(
     definition: Definition<R, W>,
     options?: OpenOptions & { copy?: Copy },
@@ -84,10 +99,24 @@ export interface Database extends Collections {
    */
   drop(collection: Definition<unknown, unknown> | CollectionInfo | string, options?: CallOptions): Write<boolean>
   /**
-   * Applies all writes of `body` or none, and returns its result. The body must be synchronous, and runs again if a value that
-   * it has read has changed, or after it has waited for other transactions. A transaction without writes is a strong read.
-   * The handles' own reads, such as `range`, show the body the same state as `tx`, without its writes, but are not checked.
-   * Rejects like the `transaction` of a Map, and with `ERR_FULL` if a queue is at its capacity.
+   * Runs `body` as a transaction, which applies all its writes or none, and returns its result. The body must be synchronous, and
+   * runs again if a value that it has read has changed, or after it has waited for other transactions. A transaction without
+   * writes is a strong read. The handles' own reads, such as `range`, show the body the same state as `tx`, without its writes,
+   * but are not checked. Rejects like the `transaction` of a Map, and with `ERR_FULL` if a queue is at its capacity.
+   *
+   * @example
+   * ```ts
+   * const db = network.database('shop')
+   * const stock = db.writer(defineMap<string, number>('stock'))
+   * const parcels = db.writer(defineWorkQueue<string>('parcels'))
+   * const { result: isSold } = await db.transaction((tx) => {
+   *   const left = tx.in(stock).get('tea') ?? 0
+   *   if (left === 0) return false
+   *   tx.in(stock).set('tea', left - 1)
+   *   tx.in(parcels).add('tea')
+   *   return true
+   * })
+   * ```
    */
   transaction<R>(body: (tx: Transaction) => R & (R extends PromiseLike<unknown> ? never : unknown), options?: CallOptions): Write<R>
   /**
@@ -111,6 +140,20 @@ export interface Database extends Collections {
 
 /** What the body of a database's transaction works on. The methods throw `ERR_INVALID_OPTION` for anything of another database. */
 export interface Transaction {
+  /**
+   * Returns the methods with which this transaction reads and writes a Map, a WorkQueue or a Topic of its database.
+   *
+   * @example
+   * ```ts
+   * const db = network.database('shop')
+   * const stock = db.writer(defineMap<string, number>('stock'))
+   * const log = db.writer(defineTopic<string>('log'))
+   * await db.transaction((tx) => {
+   *   tx.in(stock).set('tea', 5)
+   *   tx.in(log).append('tea has arrived')
+   * })
+   * ```
+   */
   in<K, V, KeyInput, ValueInput>(map: MapWriter<K, V, KeyInput, ValueInput>): TransactionMap<K, V, KeyInput, ValueInput>
   in<K, V>(map: MapReader<K, V>): Pick<TransactionMap<K, V>, 'get'>
   in<T, R, Input>(queue: WorkQueueWriter<T, R, Input>): TransactionQueue<T | Input>
@@ -122,10 +165,23 @@ export interface Transaction {
   /** Makes the transaction reject with `ERR_LEASE_LOST` unless the lock is still held when it commits. */
   holds(lock: HeldLock): void
   /**
-   * Completes the job in the same log entry, so the transaction's writes happen exactly once unless the database forks. If
-   * this attempt is no longer the active one, the transaction rejects with `ERR_LEASE_LOST`. After the commit, what the
-   * handler returns or throws is ignored. If the transaction rejects after this call, the attempt fails even if the handler
-   * returns, unless another transaction completes the job.
+   * Completes a job together with the transaction's writes, so that those happen exactly once unless the database forks. If this
+   * attempt is no longer the active one, the transaction rejects with `ERR_LEASE_LOST`. After the commit, what the handler returns
+   * or throws is ignored. If the transaction rejects after this call, the attempt fails even if the handler returns, unless
+   * another transaction completes the job.
+   *
+   * @example
+   * ```ts
+   * const db = network.database('shop')
+   * const stock = db.writer(defineMap<string, number>('stock'))
+   * const deliveries = db.writer(defineWorkQueue<string>('deliveries'))
+   * deliveries.work(async (job) => {
+   *   await db.transaction((tx) => {
+   *     tx.complete(job)
+   *     tx.in(stock).increment(job.data, 10)
+   *   })
+   * })
+   * ```
    */
   complete<R>(job: RunningJob<unknown, R>, result?: NoInfer<R>): void
   /**
@@ -137,14 +193,34 @@ export interface Transaction {
 
 export interface TransactionMap<K, V, KeyInput = never, ValueInput = never> extends MapTransaction<K, V, KeyInput, ValueInput> {
   /**
-   * Adds `by`, default 1, without reading the key, so it never conflicts. It still waits for transactions that came first and use
-   * the key in another way. Only a new entry gets the `lifetime`.
+   * Adds `by` (default 1) to a key's number. It does not read the key, so it never conflicts. It still waits for transactions that
+   * came first and use the key in another way. Only a new entry gets the `lifetime`.
+   *
+   * @example
+   * ```ts
+   * const db = network.database('shop')
+   * const stock = db.writer(defineMap<string, number>('stock'))
+   * await db.transaction((tx) => {
+   *   tx.in(stock).increment('tea in the store', -5)
+   *   tx.in(stock).increment('tea on the shelf', 5)
+   * })
+   * ```
    */
   increment(key: number extends V ? K | KeyInput : never, by?: number, lifetime?: Lifetime): void
 }
 
 export interface TransactionQueue<T> {
-  /** Returns the job's id. If a job with that `id` exists, nothing is added, and the transaction still commits. */
+  /**
+   * Adds a job if the transaction commits, and returns the job's id. If a job with that `id` exists, nothing is added, and the
+   * transaction still commits.
+   *
+   * @example
+   * ```ts
+   * const db = network.database('shop')
+   * const mails = db.writer(defineWorkQueue<{ to: string }>('mails'))
+   * const { result: id } = await db.transaction((tx) => tx.in(mails).add({ to: 'kim' }))
+   * ```
+   */
   add(data: T, options?: Omit<AddOptions, keyof CallOptions>): string
 }
 

@@ -10,7 +10,14 @@ export interface Retention {
   entries?: number
   /** Maximum total size of the encoded values, in bytes. */
   bytes?: number
-  /** Time after which an entry is removed. */
+  /**
+   * Time after which an entry is removed.
+   *
+   * @example
+   * ```ts
+   * const Orders = defineTopic<string>('orders', undefined, { retention: { age: '7d' } })
+   * ```
+   */
   age?: Duration
 }
 
@@ -19,6 +26,13 @@ export interface WorkLoop extends AsyncDisposable {
   /**
    * Stops taking new work, and waits for the handlers that are running. After `timeout` (default 4 s) their signals
    * abort, and their work is handed back. Idempotent.
+   *
+   * @example
+   * ```ts
+   * const mails = network.database('shop').writer(defineWorkQueue<{ to: string }>('mails'))
+   * const worker = mails.work(({ data }) => console.log('sending to', data.to))
+   * await worker.close({ timeout: '30s' })
+   * ```
    */
   close(options?: { timeout?: Duration }): Promise<void>
 }

@@ -57,6 +57,11 @@ export function generateSecretKey(): SecretKey {
  * Creates a secret key from a string. Exactly 64 hex digits are used as the 32-byte Ed25519 seed; any other string is
  * hashed with blake3 to get the seed. Anyone who guesses the string has the key, so avoid short ones. Throws
  * `ERR_INVALID_OPTION` for an empty string.
+ *
+ * @example
+ * ```ts
+ * const node = await createNetwork('shop', { secretKey: secretKey('a long text that nobody guesses') })
+ * ```
  */
 export function secretKey(hexOrSeedText: string): SecretKey {
   if (typeof hexOrSeedText !== 'string' || hexOrSeedText.length === 0) {

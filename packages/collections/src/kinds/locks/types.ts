@@ -55,6 +55,13 @@ export interface LocksWriter extends LocksReader {
    *   is aborted is withdrawn.
    * - If the handle loses its lease meanwhile, the request joins the end of the queue again.
    * - Rejects with `ERR_FULL` if 65 536 requests already hold or wait in this collection.
+   *
+   * @example
+   * ```ts
+   * const locks = network.database('shop').writer(defineLocks('locks'))
+   * await using lock = await locks.acquire('printer', { timeout: '1m' }) // released at the end of the block
+   * console.log('printing with token', lock.token)
+   * ```
    */
   acquire(name: string, options?: AcquireOptions): Promise<HeldLock>
   /**

@@ -9,6 +9,11 @@ export interface TopicOptions extends CollectionOptions {
    * How much of the topic to keep. If nodes disagree on a limit, that of the last node that appended applies. An omitted
    * limit stays as it is. A new topic keeps 64 MiB, and refuses appends while a cursor is over 48 MiB behind. A limit that is set
    * here does not wait for cursors.
+   *
+   * @example
+   * ```ts
+   * const Orders = defineTopic<string>('orders', undefined, { retention: { age: '7d', entries: 100_000 } })
+   * ```
    */
   retention?: Retention
 }
@@ -57,6 +62,13 @@ export interface TopicReader<T> extends Collection<readonly T[], Change> {
    *
    * Rejects with `signal.reason`, and with `ERR_SUPERSEDED` if this node's lineage is merged into another one, a backup
    * replaces the entries, or restored volumes lack its last entry, since the same positions may then hold other entries. A `from` beyond the end logs a warning.
+   *
+   * @example
+   * ```ts
+   * const orders = network.database('shop').writer(defineTopic<string>('orders'))
+   * await orders.append('tea')
+   * for await (const { position, value } of orders.read({ to: orders.end })) console.log(position, value) // 0 tea
+   * ```
    */
   read(options?: { from?: number; to?: number } & WaitOptions): AsyncIterable<TopicEntry<T>>
 }
@@ -66,6 +78,12 @@ export interface TopicWriter<T, Input = never> extends TopicReader<T> {
    * Appends an entry, and returns its position. If the topic still keeps an entry with the same `id` (1 to 1 024
    * characters), it appends nothing and returns that entry's position. Without `retention.bytes`, it rejects with `ERR_FULL` while a
    * cursor is over 48 MiB behind.
+   *
+   * @example
+   * ```ts
+   * const orders = network.database('shop').writer(defineTopic<string>('orders'))
+   * const { result: position } = await orders.append('tea', { id: 'order-1' }) // safe to repeat, because of the id
+   * ```
    */
   append(value: T | Input, options?: CallOptions & { id?: string }): Write<number>
   /**
@@ -78,7 +96,13 @@ export interface TopicWriter<T, Input = never> extends TopicReader<T> {
    * - If `handler` throws, the error is logged and the entry is delivered again, up to `attempts` times in all. The
    *   wait doubles from 1 s up to 60 s.
    * - `signal` aborts with `ERR_LEASE_LOST`, or with `ERR_CLOSED` when `close` stops waiting for the handler.
-   * - A topic has at most 10 000 cursors. A consumer that needs another one logs a warning and waits for room.
+   * - A topic has at most 10 000 cursors. A consumer that needs another one logs a warning and waits until one is removed.
+   *
+   * @example
+   * ```ts
+   * const orders = network.database('shop').writer(defineTopic<string>('orders'))
+   * orders.consume('billing', ({ position, value }) => console.log('billed', position, value))
+   * ```
    */
   consume(
     cursor: string,
