@@ -24,6 +24,14 @@ export interface FunctionParts {
 /**
  * Defines a function by its name and types. The name identifies the function on all nodes, so define it once and import
  * it on both sides. Throws `ERR_INVALID_OPTION`.
+ *
+ * @example
+ * ```ts
+ * import { z } from 'zod'
+ *
+ * const Quote = defineFunction<string, number, 'unknown symbol'>('quote') // the input, the result and the expected errors
+ * const Double = defineFunction('double', { input: z.number(), output: z.number() }) // also checked at run time
+ * ```
  */
 export function defineFunction<In = void, Out = void, Err = never>(
   name: string,

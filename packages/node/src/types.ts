@@ -24,6 +24,14 @@ export interface CloseOnSignalOptions {
   /**
    * Called before the network closes, to finish work that still needs it, such as open HTTP requests. If it fails or
    * times out, the process exits with code 1.
+   *
+   * @example
+   * ```ts
+   * import { fastify } from 'fastify'
+   *
+   * const app = fastify()
+   * const node = await createNetwork('shop', { env: true, closeOnSignal: { drain: () => app.close() } })
+   * ```
    */
   drain?: () => unknown
   /**
@@ -45,6 +53,11 @@ export interface NetworkOptions {
    * Without `listen`, the node also listens on the port of the first `host:port`, if that port is free. Replicas behind
    * one DNS name therefore all listen on the port that the others dial, and need no other configuration. A `client`
    * listens on free ports instead.
+   *
+   * @example
+   * ```ts
+   * const node = await createNetwork('shop', { bootstrap: ['shop-peers:4001'], secret: 'a long text that nobody guesses' })
+   * ```
    */
   bootstrap?: string | readonly string[]
   /**
@@ -66,15 +79,27 @@ export interface NetworkOptions {
    *
    * The directory is created if it is missing. Only one process can use it at a time. A group or collection with its
    * own `storage` keeps its log there instead.
+   *
+   * @example
+   * ```ts
+   * const node = await createNetwork('shop', { dataDir: 'data/1', replicas: 3 })
+   * ```
    */
   dataDir?: string | false
   /**
-   * Reads `MOSAIK_BOOTSTRAP`, `MOSAIK_LISTEN`, `MOSAIK_ANNOUNCE`, `MOSAIK_REPLICAS`, `MOSAIK_DATA_DIR`, `MOSAIK_IN_MEMORY`,
-   * `MOSAIK_NETWORK_SECRET` and `MOSAIK_PREVIOUS_NETWORK_SECRET` from `process.env`, or from the given object. Options
-   * in the code take precedence, except that bootstrap addresses from both are combined.
+   * Whether the node takes its settings from environment variables. It then reads `MOSAIK_BOOTSTRAP`, `MOSAIK_LISTEN`,
+   * `MOSAIK_ANNOUNCE`, `MOSAIK_REPLICAS`, `MOSAIK_DATA_DIR`, `MOSAIK_IN_MEMORY`, `MOSAIK_NETWORK_SECRET` and
+   * `MOSAIK_PREVIOUS_NETWORK_SECRET` from `process.env`, or from the given object. Options in the code take precedence, except
+   * that bootstrap addresses from both are combined.
    *
    * A node that gets its peers this way becomes a replica of a database only with `replicas` or `quorum`, and with either a
    * directory or `dataDir: false`, which `MOSAIK_IN_MEMORY=true` sets.
+   *
+   * @example
+   * ```ts
+   * // MOSAIK_BOOTSTRAP=shop-peers:4001 MOSAIK_NETWORK_SECRET=… MOSAIK_REPLICAS=3 MOSAIK_DATA_DIR=/data node server.ts
+   * const node = await createNetwork('shop', { env: true })
+   * ```
    */
   env?: boolean | Environment
   /**
@@ -85,14 +110,32 @@ export interface NetworkOptions {
    * listener for the signal, the node leaves the exit to the program. An exit hook such as `signal-exit` does not count.
    *
    * A second signal ends the process at once.
+   *
+   * @example
+   * ```ts
+   * const node = await createNetwork('shop', { env: true, closeOnSignal: true })
+   * ```
    */
   closeOnSignal?: boolean | CloseOnSignalOptions
-  /** Identity of the node. Default: the key in `dataDir`, or a fresh random key, so a new peer id at each start. */
+  /**
+   * Identity of the node. Default: the key in `dataDir`, or a fresh random key, so a new peer id at each start.
+   *
+   * @example
+   * ```ts
+   * const node = await createNetwork('shop', { secretKey: secretKey('a long text that nobody guesses') })
+   * ```
+   */
   secretKey?: SecretKey
   /**
    * Addresses to listen on. Each is a multiaddr, a port (`'4001'`) or `'ip:port'`. The last two forms listen with both
    * QUIC and TLS. Default: QUIC and TLS on free ports of every interface (IPv4 and IPv6), or of
    * 127.0.0.1 without `secret`.
+   *
+   * @example
+   * ```ts
+   * const local = await createNetwork('shop', { listen: ['127.0.0.1:4001'] })
+   * const alone = await createNetwork('test', { listen: [] }) // listens nowhere, as in a unit test
+   * ```
    */
   listen?: readonly string[]
   /**
@@ -101,8 +144,13 @@ export interface NetworkOptions {
    */
   announce?: readonly string[]
   /**
-   * Circuit relays to use, or `{ serve: true }` to serve as one. Default: `'off'`; with `zeroConfig: 'internet'`, the
-   * node uses any relay of the network that it connects to.
+   * The relays through which peers reach this node if they cannot dial it, or `{ serve: true }` to be such a relay. Default:
+   * `'off'`; with `zeroConfig: 'internet'`, the node uses any relay of the network that it connects to.
+   *
+   * @example
+   * ```ts
+   * const node = await createNetwork('shop', { listen: ['4001'], secret: 'a long text that nobody guesses', relay: { serve: true } })
+   * ```
    */
   relay?: EndpointOptions['relay']
   /**
@@ -113,13 +161,18 @@ export interface NetworkOptions {
   /**
    * Where to look for peers using only the network's name:
    * - `'off'` or `false` (the default): nowhere.
-   * - `'machine'`: among the same user's processes on this machine.
+   * - `'machine'`: among the same user's processes on this host.
    * - `'lan'`: also on the local network, by mDNS.
    * - `'internet'` or `true`: also in public DHTs.
    *
    * The environment variable `MOSAIK_ZERO_CONFIG` limits how far the search may reach.
    *
    * `'lan'` and `'internet'` need the option `secret`.
+   *
+   * @example
+   * ```ts
+   * const node = await createNetwork('shop', { zeroConfig: 'machine' })
+   * ```
    */
   zeroConfig?: ZeroConfig
   /**
@@ -127,6 +180,14 @@ export interface NetworkOptions {
    * well-known public nodes.
    */
   mainlineNodes?: EndpointOptions['mainlineNodes']
+  /**
+   * Settings for finding peers, and for what this node tells them about itself, such as its tags.
+   *
+   * @example
+   * ```ts
+   * const node = await createNetwork('shop', { discovery: { tags: 'gpu' } })
+   * ```
+   */
   discovery?: DiscoveryOptions
   streams?: StreamsOptions
   functions?: FunctionsOptions
@@ -135,6 +196,11 @@ export interface NetworkOptions {
    * Number of copies that the service normally runs; with autoscaling, the minimum. Writes need more than half of them,
    * and starting a group or recovering it automatically needs all. It applies to each group and collection without its
    * own value. 1 to 255. Default: the variable `MOSAIK_REPLICAS`, or none.
+   *
+   * @example
+   * ```ts
+   * const node = await createNetwork('shop', { zeroConfig: 'machine', replicas: 3 })
+   * ```
    */
   replicas?: number
   /**
@@ -171,6 +237,12 @@ export interface NetworkOptions {
   /**
    * Destination of log lines, or `false` to log nothing. By default, warnings, errors, the audit trail and the namespaces
    * that `DEBUG` selects (`DEBUG=mosaik:*`) go to standard error.
+   *
+   * @example
+   * ```ts
+   * const quiet = await createNetwork('shop', { logger: false })
+   * const verbose = await createNetwork('shop', { logger: console })
+   * ```
    */
   logger?: ApplicationLogger | false
   /** Registry for the node's metrics. Default: a new one from `createMetrics()`. */
@@ -200,9 +272,17 @@ export interface Network extends AsyncDisposable {
   readonly groups: Groups
   readonly collections: Collections
   /**
-   * Joins a database: any number of collections on one log. Returns at once, and returns the same object for the same
-   * name until that is closed. Later calls may omit options, but not change them. Throws `ERR_CLOSED`, or `ERR_INVALID_OPTION`, also if
-   * the node would become a replica without the settings that {@link NetworkOptions.env} asks for.
+   * Opens the database `name`, which holds collections such as Maps and queues, and has transactions across them. Returns at once,
+   * and returns the same object for the same name until that is closed. Later calls may omit options, but not change them. Throws
+   * `ERR_CLOSED`, or `ERR_INVALID_OPTION`, also if the node would become a replica without the settings that {@link
+   * NetworkOptions.env} asks for.
+   *
+   * @example
+   * ```ts
+   * const db = network.database('shop')
+   * const stock = db.writer(defineMap<string, number>('stock'))
+   * await stock.set('tea', 10)
+   * ```
    */
   database(name: string, options?: DatabaseOptions): Database
   /** The node's metrics registry: the one passed in the option `metrics`, or else one that the node has created. */
@@ -214,11 +294,18 @@ export interface Network extends AsyncDisposable {
    */
   readonly isReady: boolean
   /**
-   * Resolves when `isReady` is true. Call it after opening the node's collections and groups, because `isReady` covers
-   * only those that are open.
+   * Waits until the node can serve requests, which above all means that its databases and groups have caught up. `isReady` is then
+   * true. Call it after opening the node's collections and groups, because `isReady` covers only those that are open.
    *
    * Rejects with `signal.reason`, with `ERR_CLOSED`, with the error of a group that has failed on this node, or with
    * `ERR_FULL` if a client has dropped a copy. Stays pending when `closeOnSignal` ends the process.
+   *
+   * @example
+   * ```ts
+   * const stock = network.database('shop').writer(defineMap<string, number>('stock'))
+   * await network.ready()
+   * console.log(stock.size)
+   * ```
    */
   ready(options?: WaitOptions): Promise<void>
   /** Returns the reasons why the node is not ready, one sentence each. The list is empty while `isReady` is true. */
@@ -237,6 +324,11 @@ export interface Network extends AsyncDisposable {
    * The node takes no new calls, jobs or topic entries. Running handlers finish first, and can still use the whole
    * network. They get all but the last second of `timeout`, and at least half of it. After that their signals abort, and
    * their jobs wait again without losing an attempt.
+   *
+   * @example
+   * ```ts
+   * await network.close({ timeout: '10s' })
+   * ```
    */
   close(options?: { readonly timeout?: Duration }): Promise<void>
 }

@@ -9,6 +9,17 @@ import type { CollateralStore, Evidence, QuoteProvider, TicketBoard } from './ty
 import { copyOfEvidence } from './wire/copies.ts'
 
 export interface AttestOptions extends WaitOptions {
+  /**
+   * The source of the evidence: `tsmProvider()` in a real guest, or the `provider` of a mock in a test.
+   *
+   * @example
+   * ```ts
+   * import { attest } from 'mosaik/tee'
+   * import { createMockTee } from 'mosaik/tee/testing'
+   *
+   * await using attestation = await attest(network.discovery, { provider: createMockTee().provider })
+   * ```
+   */
   provider: QuoteProvider
   /** Lifetime of each ticket. A ticket is renewed after a third of it. Default '720m', at least '1s'. */
   lifetime?: Duration
@@ -55,6 +66,13 @@ const OPTIONS = [
  * A ticket may include collateral: the vendor's certificates and revocation lists, which peers need to verify the
  * evidence. If the collateral is missing or expires before the ticket, it is fetched again, with increasing delays.
  * Once collateral that lasts longer arrives, the ticket is replaced.
+ *
+ * @example
+ * ```ts
+ * import { attest, tsmProvider } from 'mosaik/tee'
+ *
+ * await using attestation = await attest(network.discovery, { provider: await tsmProvider() })
+ * ```
  */
 export async function attest(board: TicketBoard, options: AttestOptions): Promise<Attestation> {
   checkNames('options', options, OPTIONS)

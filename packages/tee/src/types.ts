@@ -221,6 +221,15 @@ export interface TdxPolicy {
   /**
    * The accepted values of the guest's measurement registers. To accept only a specific program, set `mrtd`, `rtmr1`
    * and `rtmr2`. `mrtd` alone identifies only the firmware.
+   *
+   * @example
+   * ```ts
+   * import { teeValidator } from 'mosaik/tee'
+   * import { buildImage } from 'mosaik/tee-image'
+   *
+   * const image = await buildImage({ base: 'debian', entry: 'server.mjs', output: 'image' })
+   * const onlyOurs = teeValidator({ id: 'guests', tdx: { measurements: image.measurements } })
+   * ```
    */
   readonly measurements: Criteria<TdxMeasurements>
   /**
@@ -248,7 +257,19 @@ export interface TdxPolicy {
    * Older documents are refused. Default: no minimum.
    */
   readonly minEvaluation?: number
-  /** DER certificates to trust in place of Intel's root, for use with mocks. */
+  /**
+   * DER certificates to trust in place of Intel's root, for use with mocks.
+   *
+   * @example
+   * ```ts
+   * import { teeValidator } from 'mosaik/tee'
+   * import { createMockTee } from 'mosaik/tee/testing'
+   *
+   * const measurements = { rtmr1: 'a1'.repeat(48) }
+   * const tee = createMockTee({ measurements })
+   * const onlyOurs = teeValidator({ id: 'guests', tdx: { measurements, roots: tee.roots }, collateral: tee.collateral })
+   * ```
+   */
   readonly roots?: readonly Uint8Array[]
 }
 

@@ -33,14 +33,45 @@ export interface TeeValidatorOptions {
   /**
    * A name or an id that stands for this validator in the ids of groups, so that the other options can change, also
    * with `update`. Default: a hash of the options, so that any change makes new, empty groups.
+   *
+   * @example
+   * ```ts
+   * import { teeValidator } from 'mosaik/tee'
+   * import { buildImage } from 'mosaik/tee-image'
+   *
+   * const image = await buildImage({ base: 'debian', entry: 'server.mjs', output: 'image' })
+   * const onlyOurs = teeValidator({ id: 'guests', tdx: { measurements: image.measurements } }) // keep the id for the next image
+   * ```
    */
   readonly id?: string
+  /**
+   * The policy that an Intel TDX guest must satisfy, or a list of policies of which it must satisfy one.
+   *
+   * @example
+   * ```ts
+   * import { teeValidator } from 'mosaik/tee'
+   * import { buildImage } from 'mosaik/tee-image'
+   *
+   * const image = await buildImage({ base: 'debian', entry: 'server.mjs', output: 'image' })
+   * const onlyOurs = teeValidator({ id: 'guests', tdx: [{ measurements: image.measurements }] })
+   * ```
+   */
   readonly tdx?: TdxPolicy | readonly TdxPolicy[]
   readonly snp?: SnpPolicy | readonly SnpPolicy[]
   readonly cca?: CcaPolicy | readonly CcaPolicy[]
   /**
    * Source of collateral (the vendor's certificates and revocation lists). If the ticket also contains collateral, the
    * newer version of each document is used. Default: only the ticket's collateral is used.
+   *
+   * @example
+   * ```ts
+   * import { teeValidator } from 'mosaik/tee'
+   * import { createMockTee } from 'mosaik/tee/testing'
+   *
+   * const measurements = { rtmr1: 'a1'.repeat(48) }
+   * const tee = createMockTee({ measurements })
+   * const onlyOurs = teeValidator({ id: 'guests', tdx: { measurements, roots: tee.roots }, collateral: tee.collateral })
+   * ```
    */
   readonly collateral?: CollateralLookup
   /** Maximum age of the evidence. Default '1440m'. */
@@ -95,6 +126,16 @@ const DAY = '1440m'
  * ignores `collateral`, `metrics` and the order within lists.
  *
  * Throws `ERR_INVALID_OPTION` for invalid or unknown options.
+ *
+ * @example
+ * ```ts
+ * import { teeValidator } from 'mosaik/tee'
+ * import { buildImage } from 'mosaik/tee-image'
+ *
+ * const image = await buildImage({ base: 'debian', entry: 'server.mjs', output: 'image' })
+ * const onlyOurs = teeValidator({ id: 'guests', tdx: { measurements: image.measurements } })
+ * const producer = network.streams.produce(defineStream<string>('secrets'), { requireTicket: onlyOurs })
+ * ```
  */
 export function teeValidator(options: TeeValidatorOptions & { readonly id: string }): UpdatableValidator<TeeValidatorOptions>
 /** Without an `id`, the options can never change. */

@@ -75,11 +75,44 @@ export interface SqlClient extends AsyncDisposable {
   /**
    * Runs one statement. A read is linearizable, and a write is applied exactly once. `PRAGMA foreign_keys = OFF` holds for this
    * client's later calls, until `= ON` or `close()`.
+   *
+   * @example
+   * ```ts
+   * import { openSql } from 'mosaik/sqlite'
+   *
+   * const sql = openSql(network, { key: groupKey('the secret of the shop') })
+   * await sql.execute('INSERT INTO notes (text) VALUES (?)', ['buy tea'])
+   * const { rows } = await sql.execute('SELECT * FROM notes')
+   * ```
    */
   execute(statement: SqlStatement, args?: SqlArguments): Promise<SqlResultSet>
-  /** Runs statements atomically. Reads alone, as in the mode `read`, stay out of the log and delay no writer. */
+  /**
+   * Runs several statements as one transaction. A batch that only reads, as in the mode `read`, stays out of the log and delays no
+   * writer.
+   *
+   * @example
+   * ```ts
+   * import { openSql } from 'mosaik/sqlite'
+   *
+   * const sql = openSql(network, { key: groupKey('the secret of the shop') })
+   * await sql.batch([
+   *   ['UPDATE accounts SET cents = cents - ? WHERE id = ?', [100, 'ann']],
+   *   ['UPDATE accounts SET cents = cents + ? WHERE id = ?', [100, 'bob']],
+   * ])
+   * ```
+   */
   batch(statements: readonly SqlStatement[], mode?: SqlMode): Promise<SqlResultSet[]>
-  /** Runs a script atomically. It may have `BEGIN`, `COMMIT` and `PRAGMA foreign_keys = OFF`. */
+  /**
+   * Runs a script atomically. It may have `BEGIN`, `COMMIT` and `PRAGMA foreign_keys = OFF`.
+   *
+   * @example
+   * ```ts
+   * import { openSql } from 'mosaik/sqlite'
+   *
+   * const sql = openSql(network, { key: groupKey('the secret of the shop') })
+   * await sql.executeMultiple('CREATE TABLE orders (item TEXT); CREATE INDEX by_item ON orders (item)')
+   * ```
+   */
   executeMultiple(script: string): Promise<void>
   /**
    * Runs statements atomically with foreign keys off, and fails if they leave new violations. If another migration has run since

@@ -29,7 +29,16 @@ export interface MockTee {
 export interface MockTeeOptions {
   /** The platform to simulate. Default 'tdx'. */
   readonly platform?: 'tdx' | 'snp'
-  /** Registers of the guest. Default: zeros. */
+  /**
+   * Registers of the guest. Default: zeros.
+   *
+   * @example
+   * ```ts
+   * import { createMockTee } from 'mosaik/tee/testing'
+   *
+   * const tee = createMockTee({ measurements: { rtmr1: 'a1'.repeat(48) } })
+   * ```
+   */
   readonly measurements?: Partial<TdxMeasurements> | Partial<SnpMeasurements>
   /**
    * The simulated hardware vendor, which owns the root certificate. To make two mocks of the same platform share one
@@ -54,6 +63,18 @@ interface Machine {
 
 const DAY = 86_400_000
 
+/**
+ * Simulates a processor and its vendor, so that you can test attestation without special hardware.
+ *
+ * @example
+ * ```ts
+ * import { attest } from 'mosaik/tee'
+ * import { createMockTee } from 'mosaik/tee/testing'
+ *
+ * const tee = createMockTee({ measurements: { rtmr1: 'a1'.repeat(48) } })
+ * await using attestation = await attest(network.discovery, { provider: tee.provider })
+ * ```
+ */
 export function createMockTee(options: MockTeeOptions = {}): MockTee {
   checkNames('options', options, ['platform', 'measurements', 'vendor', 'now'] satisfies (keyof MockTeeOptions)[])
   const platform = check.oneOf<'tdx' | 'snp', 'tdx'>('platform', options.platform, ['tdx', 'snp'], { default: 'tdx' })
