@@ -3,7 +3,7 @@ import { createNetwork, defineMap, defineStream } from 'mosaik'
 const Ticks = defineStream<number>('ticks')
 const Prices = defineMap<string, number>('prices')
 
-// The two nodes find each other by the network's name. This also works across processes on one machine.
+// The two nodes find each other by the network's name. This also works across processes on one host.
 await using alice = await createNetwork('first-steps', { zeroConfig: 'machine' })
 await using bob = await createNetwork('first-steps', { zeroConfig: 'machine' })
 

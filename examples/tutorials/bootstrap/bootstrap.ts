@@ -4,7 +4,7 @@ import { createNetwork, secretKey } from 'mosaik'
 const [port = '4001', ...others] = process.argv.slice(2)
 
 const network = await createNetwork('my-app', {
-  secretKey: secretKey(process.env['SECRET'] ?? 'change this text'), // the same text gives the same peer id
+  secretKey: secretKey(process.env['SECRET'] ?? 'change this text'), // the same text yields the same peer id
   listen: [`127.0.0.1:${port}`],
   relay: { serve: true }, // carries connections to nodes that cannot be dialled
   bootstrap: others,

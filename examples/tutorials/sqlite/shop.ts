@@ -9,7 +9,7 @@ import { orders } from './schema.ts'
 
 const app = fastify()
 
-// Without MOSAIK_BOOTSTRAP, the replicas run on this machine.
+// Without MOSAIK_BOOTSTRAP, the replicas run on this host.
 const local = process.env['MOSAIK_BOOTSTRAP'] ? {} : ({ zeroConfig: 'machine' } as const)
 const network = await createNetwork('shop', { ...local, env: true, closeOnSignal: { drain: () => app.close() } })
 const client = openSql(network, { key: groupKey('shop key') })
