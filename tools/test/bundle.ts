@@ -30,7 +30,7 @@ const CHUNKS = [
   ...['', 'internal/', 'system/', 'jwt/', 'testing/'].map((part) => `packages/core/src/${part}index.ts`),
   ...['sqlite', 'discovery', 'streams', 'functions', 'raft', 'collections', 'inspect'].map((name) => `packages/${name}/src/index.ts`),
   'packages/node/src/network.ts',
-  ...['node', 'cli', 'tee'].map((name) => `packages/${name}/src/index.ts`),
+  ...['runtime', 'node', 'cli', 'tee'].map((name) => `packages/${name}/src/index.ts`),
   'packages/sim/src/worlds.ts',
   'apps/mosaik/src/commands/index.ts',
 ]

@@ -1,7 +1,7 @@
 import { type GroupId, type MetricsScope, MosaikError, shortId, uniqueId } from '@mosaik/core'
-import { check, metricsScope, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
+import { check, type GroupCondition, metricsScope, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
 import type { Groups } from '@mosaik/raft'
-import type { ClientGroups, FeedSink, GroupClient, GroupCondition } from '@mosaik/raft/internal'
+import type { ClientGroups, FeedSink, GroupClient } from '@mosaik/raft/internal'
 import { ClientLog } from './database/client/client-log.ts'
 import { NodeDatabase } from './database/database.ts'
 import type { DatabaseMachine } from './database/machine/machine.ts'
@@ -13,6 +13,7 @@ import { GroupLog, type JoinedGroup } from './host/group-log.ts'
 import { CollectionRuntime } from './host/runtime.ts'
 import type { CollectionLog } from './host/log.ts'
 import { MemoryBudget, type MemoryLimits } from './host/memory-budget.ts'
+import { chooseLimits } from './host/memory-limits.ts'
 import { type Attachment, describeMachine, type HandleOptions, OpenHandles } from './host/open-handles.ts'
 import { replicaLoggerOf } from './host/local-copy.ts'
 import { COLLECTION_KINDS } from './kinds/index.ts'
@@ -24,21 +25,24 @@ import type { Definition } from './types/definition.ts'
 const opened = new WeakSet<Groups>()
 
 /**
- * Creates a node's collections on top of its groups. Close them before the groups. `memory` limits their bytes in
- * `total`, and in the JavaScript `heap`; by default nothing does. Throws `ERR_ALREADY_EXISTS` if the node already has
- * collections.
+ * Creates a node's collections on top of its groups. Close them before the groups.
+ *
+ * `memory` limits their bytes. Beyond either limit, writes that add data reject with `ERR_FULL`:
+ * - `total` is the network's `memoryLimit`. Default: a quarter of the container's or host's memory beyond 128 MiB.
+ * - `heap` is the part in the JavaScript heap. Default: half of the heap, or no limit if `total` is `Infinity`.
+ *
+ * Throws `ERR_INVALID_OPTION`, or `ERR_ALREADY_EXISTS` if the node already has collections.
  */
 export function createCollections(
   groups: Groups,
   memory: { readonly total?: number | undefined; readonly heap?: number | undefined } = {},
 ): Collections {
-  const { total = Infinity, heap = Infinity } = memory
-  for (const [name, limit] of Object.entries({ total, heap })) if (limit !== Infinity) check.integer(`memory.${name}`, limit, { min: 1 })
+  const limits = chooseLimits(groups.endpoint, memory)
   if (opened.has(groups)) {
     throw new MosaikError('ERR_ALREADY_EXISTS', 'this node already has a collections service; use the existing one, or close it first')
   }
   opened.add(groups)
-  return new NodeCollections(groups, { total, heap })
+  return new NodeCollections(groups, limits)
 }
 
 /** Does what `network.database` does, for a result of `createCollections`. The database closes with `collections`. */

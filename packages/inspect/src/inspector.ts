@@ -27,7 +27,7 @@ export function createInspector(node: Inspected, options: InspectorOptions = {})
   const { requireTicket } = options
   const { tickets } = resolveRules(requireTicket === undefined ? {} : { requireTicket })
   const isServing = check.boolean('serve', options.serve, { default: true })
-  const areNamesShown = check.boolean('names', options.names, { default: true })
+  const areNamesShown = check.boolean('names', options.names, { default: node.discovery.showsNames !== false })
   if (reporters.has(endpoint)) throw new MosaikError('ERR_ALREADY_EXISTS', 'this node has an inspector already; close it first')
   const closed = new AbortController()
   const reporter = new NodeReporter(node, recordHistory(node, closed.signal), areNamesShown)

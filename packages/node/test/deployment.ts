@@ -5,7 +5,8 @@ import { strictLogger } from '../../../tools/test/strict-logger.ts'
 import { CONTAINERS, type Role } from '../../../examples/service/test/manifests.ts'
 import * as mosaik from '../src/index.ts'
 import type { Database, DatabaseOptions, Network } from '../src/index.ts'
-import { memoryLimitOf, memoryLimits } from '../src/memory-limit.ts'
+import { memoryLimits } from '../../collections/src/host/memory-limits.ts'
+import { memoryLimitOf } from '../../runtime/src/memory-size.ts'
 import { type SimWorld, simWorld } from '../src/testing/index.ts'
 
 /** What a pod uses of a release. */
@@ -171,5 +172,5 @@ export class Deployment {
 
 function memoryLimitFor(role: Role): number {
   const total = memoryLimitOf('memory', CONTAINERS[role].resources.limits.memory) as number
-  return memoryLimits(undefined, { total, heap: Infinity }).memoryLimit
+  return memoryLimits({}, { total, heap: Infinity }).total
 }

@@ -1,13 +1,12 @@
 /** The one list of a node's groups. Readiness, `/healthz`, the metrics and the node's report all derive from it. */
 import { type GroupId, MosaikError } from '@mosaik/core'
+import type { GroupCondition, MachinePlace, StoredGroup } from '@mosaik/core/internal'
 import type { GroupClient } from './client/client.ts'
 import { isOnDisk } from './disk-machine.ts'
 import type { GroupMember } from './driver/member/member.ts'
 import type { GroupIdParts } from './group-id.ts'
-import type { GroupCondition, ListedGroup, MachinePlace, OpenGroup, StoredGroup } from './listed-group.ts'
 import type { FoundStore } from './storage/inventory.ts'
 import type { StoreManifest } from './storage/manifest.ts'
-import type { UnreadyGroup } from './types.ts'
 
 const SERVING: GroupCondition = { state: 'serving' }
 /** Matches the result of `groupTitle`. */
@@ -65,24 +64,4 @@ export function placeOf({ machine }: GroupIdParts): MachinePlace {
 function placeIn(manifest: StoreManifest): MachinePlace {
   if (manifest.machine === null) return 'none'
   return manifest.isOnDisk === true ? 'disk' : 'memory'
-}
-
-/** Returns the open groups that neither serve nor are merely full. */
-export function unreadyAmong(groups: readonly ListedGroup[]): UnreadyGroup[] {
-  return groups.flatMap((group) => {
-    if (group.role === 'stored' || group.state === 'serving' || group.state === 'full') return []
-    const { id, error, isExcused, isExcusedSoon } = group
-    return {
-      id,
-      reason: sentenceOf(group),
-      ...(error && { error }),
-      ...(isExcused && { isExcused }),
-      ...(isExcusedSoon && { isExcusedSoon }),
-    }
-  })
-}
-
-/** Returns a group's reason, after its title. */
-export function sentenceOf({ title, reason, hasEnded }: OpenGroup): string {
-  return hasEnded === true ? `${title} has failed on this node: ${reason}` : `${title}: ${reason}`
 }

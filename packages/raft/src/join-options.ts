@@ -1,8 +1,7 @@
 /** Checks the options of `join`, also against those of an earlier join of the same group. */
 import { type GroupId, MosaikError } from '@mosaik/core'
-import { check, shareValidators } from '@mosaik/core/internal'
+import { check, type MachinePlace, shareValidators } from '@mosaik/core/internal'
 import { checkCodecs } from './check-codecs.ts'
-import type { MachinePlace } from './listed-group.ts'
 import type { GroupLabel } from './bond/types.ts'
 import { initialStateIfAny } from './driver/checkpoint/backup.ts'
 import { type AnyMachine, GuardedMachine, isKeyed } from './driver/machine/guarded-machine.ts'

@@ -85,7 +85,7 @@ export function needsAttention({ health, rivals }: GroupState): boolean {
 function unknownAdvice({ health, members, isUnchecked }: GroupState): readonly string[] {
   if (health !== 'unknown') return []
   if (members.length > 0 && members.every(({ isReachable }) => !isReachable)) return [`Start ${namesOf(members)} again.`]
-  const option = 'A node without createNetwork sends reports only if it calls createInspector.'
+  const option = 'A node without createNetwork or createNode sends reports only if it calls createInspector.'
   return [
     isUnchecked
       ? `Check /readyz on ${namesOf(members)}, their load, and their option inspect.`

@@ -1,4 +1,4 @@
-import type { GroupCondition } from '@mosaik/raft/internal'
+import type { GroupCondition } from '@mosaik/core/internal'
 import type { CollectionLog } from './log.ts'
 import type { MemoryBudget } from './memory-budget.ts'
 

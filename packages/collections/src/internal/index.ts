@@ -32,7 +32,7 @@ export { concatItems, isSectionItem, type PackedItems, type StoredItem, unpackIt
 export type { CollectionKind } from '../machine/types.ts'
 export { commandNamer, type NamedCommand, replayMachine } from './replay.ts'
 export { type EntryKind, formatOf, packEntries, splitSnapshot, type WholeKind } from './items.ts'
-export type { DisplacedSummary, DisplacedText } from '../host/displaced-values.ts'
+export type { DisplacedSummary, DisplacedText } from '@mosaik/core/internal'
 export type { CollectionDescription } from '../types/collections.ts'
 export type { CollectionDetails } from '../types/index.ts'
 export { readKeyOfStore } from '../read-key.ts'

@@ -1,9 +1,9 @@
 import type { Duration } from '@mosaik/core'
+import type { CollectionDetails } from '@mosaik/core/internal'
 import type { HandleContext } from '../host/handle.ts'
 import type { LocalCopy } from '../host/local-copy.ts'
 import type { CollectionCommand, KindMachine, MachineOptions } from '../machine/types.ts'
 import type { CollectionOptions } from '../types/collection.ts'
-import type { CollectionDetails } from '../types/details.ts'
 import type { KindFormat } from './format.ts'
 import type { KindRemote } from './remote.ts'
 

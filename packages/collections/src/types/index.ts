@@ -2,7 +2,7 @@ export type { CellChange, CellReader, CellWriter, OnceChange, OnceReader, OnceWr
 export type {
   Change, Collection, CollectionConditions, CollectionGroup, CollectionOptions, CollectionTrace, Committed, Displaced, Lagged, Reset, Version, Write,
 } from './collection.ts' // prettier-ignore
-export type { CollectionDetails } from './details.ts'
+export type { CollectionDetails } from '@mosaik/core/internal'
 export type { AcquireOptions, HeldLock, LockHolder, LocksReader, LocksWriter } from '../kinds/locks/types.ts'
 export type { KeyRange, Lifetime, MapChange, MapEvent, MapOptions, MapReader, MapTransaction, MapWriter } from '../kinds/map/types.ts'
 export type {

@@ -1,25 +1,6 @@
 import type { Duration } from '@mosaik/core'
 
-/**
- * Limits on what a collection keeps. The oldest entries are removed while any limit is exceeded. An omitted limit keeps
- * its default, and `Infinity` lifts it. The limits are not part of the collection's id: those of the node that wrote
- * last apply.
- */
-export interface Retention {
-  /** Maximum number of entries. */
-  entries?: number
-  /** Maximum total size of the encoded values, in bytes. */
-  bytes?: number
-  /**
-   * Time after which an entry is removed.
-   *
-   * @example
-   * ```ts
-   * const Orders = defineTopic<string>('orders', undefined, { retention: { age: '7d' } })
-   * ```
-   */
-  age?: Duration
-}
+export type { Retention } from '@mosaik/core/internal'
 
 /** A loop that runs a handler until the loop or its collection is closed. */
 export interface WorkLoop extends AsyncDisposable {

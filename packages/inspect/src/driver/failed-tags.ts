@@ -12,7 +12,7 @@ const MAX_GROUPS = 64
  * report from the node would otherwise not know that the group exists. Ends when `signal` aborts.
  */
 export function tagFailedGroups({ discovery, groups }: Inspected, isReporting: boolean, signal: AbortSignal): void {
-  if (discovery.me.hasTag(VISITOR_TAG)) return
+  if (groups === undefined || discovery.me.hasTag(VISITOR_TAG)) return
   const { clock, logger } = discovery.endpoint
   const interval = isReporting ? REPORTING_INTERVAL_MS : INTERVAL_MS
   let tagged: ReadonlySet<string> = new Set()

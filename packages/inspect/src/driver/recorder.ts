@@ -6,7 +6,7 @@ import type { Inspected } from '../types.ts'
 export function recordHistory({ discovery, groups }: Inspected, signal: AbortSignal): EventHistory {
   const { clock, logger } = discovery.endpoint
   const history = new EventHistory(discovery.me, clock.monotonic())
-  const stop = groups.onTransition?.((transition) => history.transitioned(transition, clock.monotonic()))
+  const stop = groups?.onTransition?.((transition) => history.transitioned(transition, clock.monotonic()))
   signal.addEventListener('abort', () => stop?.())
   followCatalog(discovery, history, signal).catch((error: unknown) => {
     if (!signal.aborted)

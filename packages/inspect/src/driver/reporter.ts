@@ -1,9 +1,6 @@
-import type { CollectionDescription } from '@mosaik/collections/internal'
 import { type ConnectionInfo, type GroupId, isPeerId, MosaikError, type PeerId } from '@mosaik/core'
-import { deadline, policyDigest, reportedText, scalarOptions } from '@mosaik/core/internal'
-import type { StoreSpace } from '@mosaik/raft'
-import type { GroupDescription, OpenGroup } from '@mosaik/raft/internal'
-import type { Streams } from '@mosaik/streams'
+import { deadline, type OpenGroup, policyDigest, reportedText, scalarOptions } from '@mosaik/core/internal'
+import type { DescribedCollection, DescribedGroup, DescribedSpace, DescribedStream, DescribedTraffic } from '../described.ts'
 import { functionReports } from '../logic/calls.ts'
 import type { EventHistory } from '../logic/event-history.ts'
 import { reportedGroups, reportedReason, reportedStores, roomOf } from '../logic/group-list.ts'
@@ -13,8 +10,6 @@ import type {
   ClientReport, CollectionReport, DatabaseReport, DiskReport, FunctionReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic,
 } from '../report.ts' // prettier-ignore
 import type { Inspected } from '../types.ts'
-
-type StreamDescription = ReturnType<Streams['describe']>[number]
 
 /** Timeout for reading a disk's usage, in ms. A slower disk, such as an unreachable network mount, is not reported. */
 const DISK_MS = 1000
@@ -39,13 +34,13 @@ export class NodeReporter {
   async report(): Promise<NodeReport> {
     const { discovery, streams, groups, collections } = this.#node
     const { clock } = discovery.endpoint
-    const [links, disks] = await Promise.all([this.#links(), this.#disks(groups.describe()), this.#findStores()])
-    const list = groups.list?.() ?? []
+    const [links, disks] = await Promise.all([this.#links(), this.#disks(groups?.describe() ?? []), this.#findStores()])
+    const list = groups?.list?.() ?? []
     const unopenedStores = reportedStores(list, this.#areNamesShown)
     const open = list.filter((group) => group.role !== 'stored')
     const functions = this.#functions()
     const { databases, clientOf } = this.#databases(open)
-    const memory = collections.describeMemory?.()
+    const memory = collections?.describeMemory?.()
     const undialable = discovery.undialable?.slice(0, MAX_ITEMS.links) ?? []
     const warnings = discovery.endpoint.warnings?.() ?? []
     return {
@@ -53,11 +48,11 @@ export class NodeReporter {
       node: this.#facts(),
       links,
       ...(undialable.length > 0 && { undialable }),
-      streams: streams.describe().map((stream) => this.#stream(stream)),
+      streams: streams?.describe().map((stream) => this.#stream(stream)) ?? [],
       ...(functions.length > 0 && { functions }),
       groupList: reportedGroups(list, this.#areNamesShown),
-      groups: groups.describe().map((group) => this.#group(group)),
-      collections: collections.describe().map((collection) => this.#collection(collection)),
+      groups: groups?.describe().map((group) => this.#group(group)) ?? [],
+      collections: collections?.describe().map((collection) => this.#collection(collection)) ?? [],
       ...(databases.length > 0 && { databases }),
       ...(clientOf.length > 0 && { clientOf }),
       ...(memory !== undefined && { memory }),
@@ -98,7 +93,7 @@ export class NodeReporter {
     return peers.map((peer) => linkTo(peer, endpoint.connection?.(peer), times.get(peer) ?? discovery.rtt(peer)))
   }
 
-  #stream({ name, stats, peers, ...stream }: StreamDescription): StreamReport {
+  #stream({ name, stats, peers, ...stream }: DescribedStream): StreamReport {
     return {
       ...stream,
       name: this.#named(name),
@@ -125,7 +120,7 @@ export class NodeReporter {
     }))
   }
 
-  #group({ name, store, voters, members, missing, snapshotError, ...group }: GroupDescription): GroupReport {
+  #group({ name, store, voters, members, missing, snapshotError, ...group }: DescribedGroup): GroupReport {
     return {
       ...group,
       name: this.#named(name),
@@ -151,7 +146,7 @@ export class NodeReporter {
 
   /** Clients have a list of their own, because release 0.6 takes each item of `databases` for a replica. */
   #databases(open: readonly OpenGroup[]): { readonly databases: DatabaseReport[]; readonly clientOf: ClientReport[] } {
-    const all = this.#node.collections.describeDatabases?.() ?? []
+    const all = this.#node.collections?.describeDatabases?.() ?? []
     const limit = Math.floor(MAX_ITEMS.collections / all.length)
     const databases: DatabaseReport[] = []
     const clientOf: ClientReport[] = []
@@ -169,7 +164,7 @@ export class NodeReporter {
     return { databases, clientOf }
   }
 
-  #collection(collection: CollectionDescription): CollectionReport {
+  #collection(collection: DescribedCollection): CollectionReport {
     return { ...this.#replica(collection), kind: collection.kind }
   }
 
@@ -180,7 +175,7 @@ export class NodeReporter {
     displaced,
     details,
     ...collection
-  }: Omit<CollectionDescription, 'kind'>): Omit<CollectionReport, 'kind'> {
+  }: Omit<DescribedCollection, 'kind'>): Omit<CollectionReport, 'kind'> {
     const { version, consensus, sync, capacity, secret, requireTicket, retention, attempts, backoff } = options
     const validators = [requireTicket ?? []].flat().length
     const isPublic = secret === undefined && validators === 0
@@ -198,12 +193,12 @@ export class NodeReporter {
     }
   }
 
-  async #disks(groups: readonly GroupDescription[]): Promise<readonly DiskReport[]> {
+  async #disks(groups: readonly DescribedGroup[]): Promise<readonly DiskReport[]> {
     const { clock } = this.#node.discovery.endpoint
-    const spaceOf = async ({ id, store }: GroupDescription): Promise<(readonly [GroupId, StoreSpace])[]> => {
+    const spaceOf = async ({ id, store }: DescribedGroup): Promise<(readonly [GroupId, DescribedSpace])[]> => {
       if (store.space === undefined) return []
       try {
-        return [[id, await deadline(clock, DISK_MS, async () => store.space?.() as Promise<StoreSpace>, late)]]
+        return [[id, await deadline(clock, DISK_MS, async () => store.space?.() as Promise<DescribedSpace>, late)]]
       } catch {
         return [] // Leave this disk out of the report. The group that writes to the disk reports the failure itself.
       }
@@ -219,7 +214,7 @@ export class NodeReporter {
   /** A report without the unopened stores is better than none. */
   async #findStores(): Promise<void> {
     const { discovery, groups } = this.#node
-    await deadline(discovery.endpoint.clock, DISK_MS, async () => groups.findStores?.(), late).catch(() => undefined)
+    await deadline(discovery.endpoint.clock, DISK_MS, async () => groups?.findStores?.(), late).catch(() => undefined)
   }
 
   #named(name: string | undefined): string | undefined {
@@ -231,7 +226,7 @@ function late(): Error {
   return new MosaikError('ERR_TIMEOUT', `reading the disk for the inspection report took more than ${DISK_MS} ms`)
 }
 
-function trafficOf({ datums, bytes, dropped }: StreamDescription['stats']): Traffic {
+function trafficOf({ datums, bytes, dropped }: DescribedTraffic): Traffic {
   return { items: datums, bytes, dropped }
 }
 

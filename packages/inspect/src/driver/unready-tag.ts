@@ -1,5 +1,4 @@
-import { UNREADY_TAG, VISITOR_TAG } from '@mosaik/core/internal'
-import { unreadyAmong } from '@mosaik/raft/internal'
+import { unreadyAmong, UNREADY_TAG, VISITOR_TAG } from '@mosaik/core/internal'
 import type { Inspected } from '../types.ts'
 
 const INTERVAL_MS = 500
@@ -9,7 +8,7 @@ const INTERVAL_MS = 500
  * could otherwise not tell such a node from a healthy one. Ends when `signal` aborts.
  */
 export function tagWhileUnready({ discovery, groups }: Inspected, signal: AbortSignal): void {
-  if (discovery.me.hasTag(VISITOR_TAG)) return
+  if (groups === undefined || discovery.me.hasTag(VISITOR_TAG)) return
   const { clock } = discovery.endpoint
   const look = (): void => {
     const list = groups.list?.() ?? []

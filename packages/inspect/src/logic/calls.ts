@@ -1,7 +1,5 @@
-import type { Functions } from '@mosaik/functions'
+import type { DescribedFunction } from '../described.ts'
 import type { CallCounts, CallPeerReport, CallTraffic, FunctionReport, NodeReport } from '../report.ts'
-
-type FunctionDescription = ReturnType<Functions['describe']>[number]
 
 const NO_CALLS: CallTraffic = { served: 0, failed: 0, refused: 0, errors: {}, durations: [] }
 
@@ -9,9 +7,9 @@ const NO_CALLS: CallTraffic = { served: 0, failed: 0, refused: 0, errors: {}, du
  * Returns one report for each handler, and one for all callers of each function. The busiest functions and peers come
  * first, so that they remain when the report is truncated.
  */
-export function functionReports(described: readonly FunctionDescription[]): readonly FunctionReport[] {
+export function functionReports(described: readonly DescribedFunction[]): readonly FunctionReport[] {
   const reports = Array.from(Map.groupBy(described, keyOf).values(), (alike): FunctionReport => {
-    const { id, name, version, role, isStreaming, isIdempotent, concurrency } = alike[0] as FunctionDescription
+    const { id, name, version, role, isStreaming, isIdempotent, concurrency } = alike[0] as DescribedFunction
     const peers = Map.groupBy(alike.flatMap((each) => each.peers), ({ peerId }) => peerId) // prettier-ignore
     return {
       id,

@@ -1,7 +1,6 @@
 import type { PeerId } from '@mosaik/core'
-import { TRANSIENT_TAG, VISITOR_TAG } from '@mosaik/core/internal'
+import { type GroupTransition, TRANSIENT_TAG, VISITOR_TAG } from '@mosaik/core/internal'
 import type { PeerEntry } from '@mosaik/discovery'
-import type { GroupTransition } from '@mosaik/raft'
 import type { GroupEventReport, HistoryEvent, NodeEventReport } from '../report.ts'
 
 /**

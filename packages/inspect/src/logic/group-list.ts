@@ -1,6 +1,5 @@
 import { MosaikError } from '@mosaik/core'
-import { reportedText, reportedWarning } from '@mosaik/core/internal'
-import { DISK, type ListedGroup, type ListedState, type OpenGroup } from '@mosaik/raft/internal'
+import { DISK, type ListedGroup, type ListedState, type OpenGroup, reportedText, reportedWarning } from '@mosaik/core/internal'
 import type { DiskReport, ListedGroupReport, NodeReport } from '../report.ts'
 import { MAX_REPORT_STORES, MAX_REPORT_TEXT } from './limits.ts'
 

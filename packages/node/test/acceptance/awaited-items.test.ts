@@ -1,8 +1,9 @@
 /** With default options, a consumer that stays connected and keeps reading gets every item of an awaited send. */
 import { format } from 'node:util'
 import { createTicket, defineFunction, defineMap, defineStream } from '@mosaik/node'
+import { createStreams } from '@mosaik/streams'
 import { describe, expect, it } from 'vitest'
-import { buildNetwork } from '../../src/network.ts'
+import { buildNode } from '../../../runtime/src/node.ts'
 import { drain, passes, passFor, PASS, stage, stateOf } from './support.ts'
 
 const Rows = defineStream('rows')
@@ -113,13 +114,25 @@ describe('network.close', () => {
       expect(world.now - began).toBeLessThanOrEqual(2_000)
     }))
 
+  it('has a counterpart in streams.close, which also waits for a slow consumer', () =>
+    stage(1, async (scene) => {
+      const importer = await scene.node()
+      const rows = store(scene, importer, 20)
+      const script = await scene.node()
+      await sendRows(script.streams.produce(Rows), 1_500)
+      await script.streams.close()
+      await scene.pass(60_000)
+      expect(rows).toHaveLength(1_500)
+    }))
+
   it('takes at most 5 s once a signal has asked the process to stop', () =>
     stage(1, async (scene) => {
       const importer = await scene.node()
       store(scene, importer, 1_000)
       const signalled = { isDraining: () => true, willExit: () => true, onClosed: async () => {} }
-      const script = await buildNetwork(
+      const script = await buildNode(
         await scene.world.endpoint('acceptance'),
+        { streams: createStreams },
         { discovery: { bootstrap: importer.local.addresses } },
         signalled,
       )

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { ignoredVariables, suspectSettings, withEnvironment } from '../../src/environment.ts'
+import { ignoredVariables, suspectSettings, withEnvironment } from '../../../runtime/src/environment.ts'
 
 const ENV = {
   MOSAIK_BOOTSTRAP: 'shop:4001, 10.0.0.7:4001,',
@@ -55,7 +55,7 @@ it.each([
   [{ MOSAIC_DATADIR: '/data' }, true, 'the environment variable MOSAIC_DATADIR is not read; did you mean MOSAIK_DATA_DIR?'],
   [{ MOSAIK_PORT: 'tcp://10.0.0.1:80', MOSAIK_ZERO_CONFIG: 'off', ...ENV }, true, undefined],
 ])('warns of %j', (env, isRead, warning) => {
-  expect(ignoredVariables(isRead ? env : undefined, env, {})).toEqual(warning === undefined ? [] : [warning])
+  expect(ignoredVariables(isRead ? env : undefined, env, {}, 'createNetwork')).toEqual(warning === undefined ? [] : [warning])
 })
 
 it('says that anyone can join only with secret: false', () => {
@@ -65,7 +65,7 @@ it('says that anyone can join only with secret: false', () => {
 
 it('warns of each variable that it does not read, unless the program has decided that setting', () => {
   const env = { MOSAIK_DATA_DIR: '/data', MOSAIK_BOOTSTRAP: 'shop:4001', MOSAIK_LISTEN: '4001', MOSAIK_ANNOUNCE: '/dns/shop/tcp/1' }
-  const named = (options) => ignoredVariables(undefined, env, options).map((line) => line.split(' ')[0])
+  const named = (options) => ignoredVariables(undefined, env, options, 'createNetwork').map((line) => line.split(' ')[0])
   expect(named({})).toEqual(Object.keys(env))
   expect(named({ env: false })).toEqual([])
   expect(named({ dataDir: false, bootstrap: [], listen: [], announce: [] })).toEqual([])
@@ -90,7 +90,6 @@ it.each(['shop-peers', 'http://shop-peers:4001/'])('tells MOSAIK_BOOTSTRAP=%s th
 it('MOSAIK_COMPATIBLE_WITH completes the option groups', () => {
   expect(withEnvironment({ groups: { quorum: 2 } }, { MOSAIK_COMPATIBLE_WITH: '0.5' }).groups).toEqual({ quorum: 2, compatibleWith: '0.5' })
   expect(withEnvironment({}, { MOSAIK_COMPATIBLE_WITH: '0.6' }).groups).toEqual({ compatibleWith: '0.6' })
-  expect(() => withEnvironment({}, { MOSAIK_COMPATIBLE_WITH: '0.4' })).toThrow('MOSAIK_COMPATIBLE_WITH is "0.4"')
 })
 
 it.each([' ', '\r', ','])('a MOSAIK_PEERS of %j does not hide MOSAIK_BOOTSTRAP', (blank) => {

@@ -4,7 +4,7 @@ import type { Logger } from '@mosaik/core'
 import { createNetwork, defineMap, defineOnce, definePriorityQueue, defineSet, defineStream, defineVec, groupKey } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import { expect, it } from 'vitest'
-import { warnIfNoPeers } from '../../src/warn-no-peers.ts'
+import { warnIfNoPeers } from '../../../runtime/src/warn-no-peers.ts'
 import { codeOf, stage } from './support.ts'
 
 const machine = { name: 'none', apply: () => 0, query: () => 0, snapshot: () => 0, install: () => {} }

@@ -1,7 +1,7 @@
 import { defineMap } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { expect, it } from 'vitest'
-import { ignoredVariables, withGroupVariables } from '../../src/environment.ts'
+import { ignoredVariables, withGroupVariables } from '../../../runtime/src/environment.ts'
 
 const Flags = defineMap('flags')
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { withGroupVariables } from '../../src/environment.ts'
+import { withGroupVariables } from '../../../runtime/src/environment.ts'
 import { createNetwork, defineMap } from '../../src/index.ts'
 import { simWorld } from '../../src/testing/index.ts'
 import type { SimNodeOptions } from '../../src/testing/index.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { sized } from '../../../../tools/test/time.ts'
-import { withEnvironment } from '../../src/environment.ts'
+import { withEnvironment } from '../../../runtime/src/environment.ts'
 import {
   defineCell,
   defineLocks,
@@ -11,7 +11,7 @@ import {
   defineVec,
   defineWorkQueue,
 } from '../../src/index.ts'
-import { describeLimits, memoryLimits } from '../../src/memory-limit.ts'
+import { describeLimits, memoryLimits } from '../../../collections/src/host/memory-limits.ts'
 import { simWorld } from '../../src/testing/index.ts'
 import { inDeployment } from '../deployment.ts'
 
@@ -153,13 +153,13 @@ it('the limit comes from the variable or the machine, and a bad value is named',
   const limitOf = (value) => withEnvironment({}, { MOSAIK_MEMORY_LIMIT: value }).memoryLimit
   expect(['2MiB', '2Mi', ' 1.5 GB\n', '3000000', ''].map(limitOf)).toEqual([2 ** 21, 2 ** 21, 1.5e9, 3e6, undefined])
   for (const bad of ['200', 'much', '-5MiB', '1,5GB']) expect(() => limitOf(bad)).toThrow(`MOSAIK_MEMORY_LIMIT is "${bad}"`)
-  expect(memoryLimits(undefined, { total: 2 ** 29, heap: 2 ** 28 })).toEqual({ memoryLimit: 96 * 2 ** 20, heapLimit: 2 ** 27 })
-  expect(memoryLimits(undefined, { total: 2 ** 27, heap: 2 ** 26 }).memoryLimit).toBe(2 ** 24)
+  expect(memoryLimits({}, { total: 2 ** 29, heap: 2 ** 28 })).toEqual({ total: 96 * 2 ** 20, heap: 2 ** 27 })
+  expect(memoryLimits({}, { total: 2 ** 27, heap: 2 ** 26 }).total).toBe(2 ** 24)
 })
 
 it('the log states the limit and its source', () => {
   const memory = { total: 2 ** 29, heap: 2 ** 27, source: '/sys/fs/cgroup/memory.max' }
-  expect(describeLimits(memoryLimits(undefined, memory), memory, false)).toBe(
+  expect(describeLimits(memoryLimits({}, memory), memory, false)).toBe(
     'this process may use 512 MiB according to /sys/fs/cgroup/memory.max, and its collections may take 96 MiB (the default of memoryLimit), of which 64 MiB in the heap',
   )
 })

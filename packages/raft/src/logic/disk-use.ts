@@ -1,15 +1,7 @@
 import type { DiskSpace } from '@mosaik/core'
+import { DISK, type DiskUse } from '@mosaik/core/internal'
 
-/** How short of room a volume is. See {@link DISK}. */
-export type DiskUse = 0 | 1 | 2 | 3
-
-/**
- * The steps of {@link DiskUse}. Each includes the measures of those before it.
- * - `short`: the node warns, and its groups take snapshots early to shorten their logs.
- * - `full`: collections refuse writes that add data.
- * - `exhausted`: the next snapshot may not fit, so collections also refuse overwrites, which lengthen the log.
- */
-export const DISK = { short: 1, full: 2, exhausted: 3 } as const
+export { DISK, type DiskUse }
 
 /** What the commands of a machine on disk may do with the room on the volumes. The log says so, because members lay out equal rows differently. */
 export interface Shortage {

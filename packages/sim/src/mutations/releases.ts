@@ -60,8 +60,8 @@ export const RELEASES_FAULTS: readonly Fault[] = [
   },
   {
     name: 'failed-group-has-no-series',
-    file: 'node/src/health-metrics.ts',
-    find: 'groups.failures?.() ?? []',
+    file: 'runtime/src/health-metrics.ts',
+    find: 'groups?.failures?.() ?? []',
     replacement: '[]',
     invariant: 'failures-show',
     seed: 3,

@@ -1,6 +1,6 @@
+import type { CollectionDetails } from '@mosaik/core/internal'
 import type { LocalCopy } from '../../host/local-copy.ts'
 import { MAX_LOCK_LEASE_MS } from '../../host/logic/gate.ts'
-import type { CollectionDetails } from '../../types/details.ts'
 import type { Kind } from '../kind.ts'
 import { LocksReaderHandle, LocksWriterHandle } from './handles.ts'
 import { locksMachine } from './machine.ts'

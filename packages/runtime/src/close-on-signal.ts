@@ -1,8 +1,9 @@
 import { MosaikError } from '@mosaik/core'
 import { check, deadline, onStopSignal } from '@mosaik/core/internal'
+import type { OpenLayers } from './layers.ts'
 import { MAX_CLOSE_TIMEOUT } from './options.ts'
 import { CLOSE_RESERVE_MS } from './shutdown.ts'
-import type { CloseOnSignalOptions, Network } from './types.ts'
+import type { BaseNode, CloseOnSignalOptions } from './types.ts'
 
 const DEFAULT_TIMEOUT_MS = 10_000
 
@@ -24,7 +25,7 @@ export class SignalCloser {
     this.#timeout = check.duration('closeOnSignal.timeout', timeout ?? DEFAULT_TIMEOUT_MS, { max: MAX_CLOSE_TIMEOUT })
   }
 
-  watch(network: Network): void {
+  watch(network: BaseNode & OpenLayers): void {
     const { clock, logger } = network.discovery.endpoint
     const timeout = this.#timeout
     const late = (): Error =>
@@ -33,8 +34,8 @@ export class SignalCloser {
       this.isDraining = true
       this.willExit = willExit
       const beganAt = clock.monotonic()
-      void network.functions.drain?.()
-      network.collections.windDown?.(timeout)
+      void network.functions?.drain?.()
+      network.collections?.windDown?.(timeout)
       try {
         await deadline(clock, timeout, () => Promise.try(() => this.#drain?.()), late)
       } catch (error) {

@@ -1,9 +1,8 @@
 import { MosaikError } from '@mosaik/core'
 import { check, closestMatch, properSpelling, secretOfTexts, strayCharacters } from '@mosaik/core/internal'
-import { RELEASES } from '@mosaik/raft/internal'
-import { memoryLimitOf } from './memory-limit.ts'
+import { memoryLimitOf } from './memory-size.ts'
 import { withDefaults } from './options.ts'
-import type { Environment, NetworkOptions } from './types.ts'
+import type { AnyNodeOptions, Environment } from './types.ts'
 
 const SECRET = 'MOSAIK_NETWORK_SECRET'
 const PREVIOUS_SECRET = 'MOSAIK_PREVIOUS_NETWORK_SECRET'
@@ -40,7 +39,7 @@ const VARIABLES: readonly string[] = [
  * Completes the options from environment variables. Options that the caller has set take precedence, except that
  * bootstrap addresses from both are combined. Throws `ERR_INVALID_OPTION` for an invalid value.
  */
-export function withEnvironment(options: NetworkOptions, env: Environment): NetworkOptions {
+export function withEnvironment(options: AnyNodeOptions, env: Environment): AnyNodeOptions {
   const [listen, announce] = [listIn(env, 'MOSAIK_LISTEN'), listIn(env, 'MOSAIK_ANNOUNCE')]
   const memory = booleanVariable(env, 'MOSAIK_IN_MEMORY') === true ? (false as const) : undefined
   const fromEnvironment = {
@@ -55,7 +54,7 @@ export function withEnvironment(options: NetworkOptions, env: Environment): Netw
 }
 
 /** Throws `ERR_INVALID_OPTION` if the option `secret: false` would open a network that the environment is meant to close. */
-export function assertSecretIsUsed({ secret }: NetworkOptions, env: Environment): void {
+export function assertSecretIsUsed({ secret }: AnyNodeOptions, env: Environment): void {
   const isOpened = [secret].flat().every((each) => each === false)
   if (isOpened && (env[SECRET]?.trim() || 'none') !== 'none')
     throw new MosaikError(
@@ -68,7 +67,7 @@ export function assertSecretIsUsed({ secret }: NetworkOptions, env: Environment)
  * Throws `ERR_INVALID_OPTION` if a replica would run in memory although the environment is meant to give it a disk. `options` must
  * be complete, and `read` is as for `ignoredVariables`.
  */
-export function assertDataDirIsUsed(read: Environment | undefined, system: Environment, options: NetworkOptions): void {
+export function assertDataDirIsUsed(read: Environment | undefined, system: Environment, options: AnyNodeOptions, caller: string): void {
   const { dataDir, groups, env, listen } = options
   const isDecided = dataDir !== undefined || groups?.storage !== undefined || env === false
   if (isDecided || (Array.isArray(listen) && listen.length === 0)) return
@@ -79,18 +78,18 @@ export function assertDataDirIsUsed(read: Environment | undefined, system: Envir
   if (directory?.trim())
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `MOSAIK_DATA_DIR is ${JSON.stringify(directory)} but is not read, ${loss}; pass env: true to createNetwork, or client: true for a script, or dataDir: false to run in memory`,
+      `MOSAIK_DATA_DIR is ${JSON.stringify(directory)} but is not read, ${loss}; pass env: true to ${caller}, or client: true for a script, or dataDir: false to run in memory`,
     )
 }
 
 /** Throws `ERR_INVALID_OPTION` if the environment names peers that this node would not dial. `read` is as for `ignoredVariables`. */
-export function assertBootstrapIsUsed(read: Environment | undefined, system: Environment, given: NetworkOptions): void {
+export function assertBootstrapIsUsed(read: Environment | undefined, system: Environment, given: AnyNodeOptions, caller: string): void {
   const { bootstrap, discovery, env, listen } = given
   const isDecided = (bootstrap ?? discovery?.bootstrap) !== undefined || env === false || (Array.isArray(listen) && listen.length === 0)
   if (isDecided || !namesPeers(system) || namesPeers(read)) return
   throw new MosaikError(
     'ERR_INVALID_OPTION',
-    `${bootstrapVariable(system)} is set but is not read, so this node would not join those peers; pass env: true to createNetwork, or env: false to ignore the variable`,
+    `${bootstrapVariable(system)} is set but is not read, so this node would not join those peers; pass env: true to ${caller}, or env: false to ignore the variable`,
   )
 }
 
@@ -122,7 +121,7 @@ function bootstrapVariable(env: Environment): string {
 }
 
 /** Completes the options from the variables that apply even without the option `env`. Throws `ERR_INVALID_OPTION`. */
-export function withGroupVariables(options: NetworkOptions, env: Environment): NetworkOptions {
+export function withGroupVariables(options: AnyNodeOptions, env: Environment): AnyNodeOptions {
   const groups = withRejectedEntry(withCompatibility(options.groups, env), env)
   return withDefaults(
     { ...options, ...(groups !== undefined && { groups }) },
@@ -144,13 +143,13 @@ function booleanVariable(env: Environment, name: string): boolean | undefined {
   return yes.includes(check.oneOf(name, text, [...yes, 'false', '0']))
 }
 
-function withCompatibility(groups: NetworkOptions['groups'], env: Environment): NetworkOptions['groups'] {
+function withCompatibility(groups: AnyNodeOptions['groups'], env: Environment): AnyNodeOptions['groups'] {
   const text = env['MOSAIK_COMPATIBLE_WITH']?.trim()
   if (!text || check.options('groups', groups).compatibleWith !== undefined) return groups
-  return { ...groups, compatibleWith: check.oneOf('MOSAIK_COMPATIBLE_WITH', text as '0.5', RELEASES) }
+  return { ...groups, compatibleWith: text }
 }
 
-function withRejectedEntry(groups: NetworkOptions['groups'], env: Environment): NetworkOptions['groups'] {
+function withRejectedEntry(groups: AnyNodeOptions['groups'], env: Environment): AnyNodeOptions['groups'] {
   const text = env['MOSAIK_REJECT_ENTRY']?.trim()
   return text ? { ...groups, reject: check.options('groups', groups).reject ?? text } : groups
 }
@@ -166,21 +165,26 @@ function membersVariable(env: Environment, name: string): number | undefined {
  * Returns a warning for each environment variable that was probably meant for this node but has no effect. `read` holds
  * the variables that the option `env` selects, and is undefined without that option.
  */
-export function ignoredVariables(read: Environment | undefined, system: Environment, options: NetworkOptions): readonly string[] {
-  if (read === undefined) return unreadVariables(system, options)
+export function ignoredVariables(
+  read: Environment | undefined,
+  system: Environment,
+  options: AnyNodeOptions,
+  caller: string,
+): readonly string[] {
+  if (read === undefined) return unreadVariables(system, options, caller)
   const isEmpty = read['MOSAIK_DATA_DIR'] === '' && options.dataDir === undefined
   const empty = isEmpty ? [`MOSAIK_DATA_DIR is empty, so ${IN_MEMORY}; give it a directory, or unset it`] : []
   return [...empty, ...misspeltVariables(read, options)]
 }
 
-function withoutSecret({ secret }: NetworkOptions): string {
+function withoutSecret({ secret }: AnyNodeOptions): string {
   return secret === false ? 'nodes without the secret can join' : 'this node stays on its machine, where any process can join'
 }
 
 /** An explicit `env: false` silences all these warnings except that of the secret. */
-function unreadVariables(env: Environment, options: NetworkOptions): readonly string[] {
+function unreadVariables(env: Environment, options: AnyNodeOptions, caller: string): readonly string[] {
   const unread = (name: string, option: unknown, effect: string): string[] =>
-    env[name]?.trim() && option === undefined ? [`${name} is set but ignored, so ${effect}; pass env: true to createNetwork`] : []
+    env[name]?.trim() && option === undefined ? [`${name} is set but ignored, so ${effect}; pass env: true to ${caller}`] : []
   const bootstrap = options.env ?? options.bootstrap ?? options.discovery?.bootstrap
   return [
     env[SECRET]?.trim() === 'none'
@@ -193,7 +197,7 @@ function unreadVariables(env: Environment, options: NetworkOptions): readonly st
   ].flat()
 }
 
-function misspeltVariables(env: Environment, options: NetworkOptions): readonly string[] {
+function misspeltVariables(env: Environment, options: AnyNodeOptions): readonly string[] {
   return Object.keys(env).flatMap((name) => {
     if (!/^mosai[ck]_/i.test(name) || VARIABLES.includes(name) || !env[name]) return []
     if (name === 'MOSAIK_SECRET')
@@ -204,7 +208,7 @@ function misspeltVariables(env: Environment, options: NetworkOptions): readonly 
 }
 
 /** Returns a warning for each setting that accepts any text, and seems to have stray characters. The options must be valid. */
-export function suspectSettings(name: string, { dataDir, secret = false }: NetworkOptions, env: Environment): readonly string[] {
+export function suspectSettings(name: string, { dataDir, secret = false }: AnyNodeOptions, env: Environment): readonly string[] {
   const warn = (subject: string, value: string | Uint8Array | false | undefined, advice: string): string[] => {
     const text = typeof value === 'object' ? new TextDecoder('utf-8', { ignoreBOM: true }).decode(value) : value
     // Random bytes may end with a line break by chance.

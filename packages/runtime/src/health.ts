@@ -1,4 +1,5 @@
-import type { Network } from './types.ts'
+import type { OpenLayers } from './layers.ts'
+import type { BaseNode } from './types.ts'
 
 const TEXT = 'text/plain; version=0.0.4; charset=utf-8'
 const OPEN_METRICS = 'application/openmetrics-text; version=1.0.0; charset=utf-8'
@@ -18,12 +19,12 @@ export interface HealthResponse {
 }
 
 interface Source {
-  readonly network: Network
+  readonly network: BaseNode & OpenLayers
   /**
    * The node's catalog. It is stored here because reading `network.discovery` logs a warning once the network has
    * closed.
    */
-  readonly catalog: Network['discovery']['catalog']
+  readonly catalog: BaseNode['discovery']['catalog']
 }
 
 interface Answer {
@@ -33,7 +34,8 @@ interface Answer {
 }
 
 /**
- * Returns a request handler for `node:http`, Express or Fastify that serves three paths:
+ * Returns a request handler for `node:http`, Express or Fastify that serves three paths for a result of `createNetwork`
+ * or `createNode`:
  *
  * - `/healthz`: 200, or 503 with the reasons if a store has failed in a way that a restart could overcome.
  * - `/readyz`: 200 while `network.isReady`, and otherwise 503 with the reasons.
@@ -45,7 +47,7 @@ interface Answer {
  * createServer(healthHandler(network)).listen(9090)
  * ```
  */
-export function healthHandler(network: Network): (request: HealthRequest, response: HealthResponse, next?: () => void) => void {
+export function healthHandler(network: BaseNode): (request: HealthRequest, response: HealthResponse, next?: () => void) => void {
   const source = sourceOf(network)
   return ({ method = 'GET', url = '', headers }, response, next) => {
     const [, path = '', query = ''] = /^([^?]*)(.*)$/s.exec(url) ?? []
@@ -64,7 +66,7 @@ export function healthHandler(network: Network): (request: HealthRequest, respon
  * app.on('GET', ['/healthz', '/readyz', '/metrics'], (c) => health(c.req.raw))
  * ```
  */
-export function healthFetchHandler(network: Network): (request: Request) => Response {
+export function healthFetchHandler(network: BaseNode): (request: Request) => Response {
   const source = sourceOf(network)
   return ({ method, url, headers }) => {
     const { pathname: path, search: query } = new URL(url)
@@ -73,7 +75,7 @@ export function healthFetchHandler(network: Network): (request: Request) => Resp
   }
 }
 
-function sourceOf(network: Network): Source {
+function sourceOf(network: BaseNode): Source {
   return { network, catalog: network.discovery.catalog }
 }
 
@@ -81,7 +83,7 @@ function answerTo({ network, catalog }: Source, method: string, { path, query }:
   if (!PATHS.has(path)) return answer(404, 'Try /metrics, /healthz or /readyz.\n')
   if (method !== 'GET' && method !== 'HEAD') return answer(405, '', { allow: 'GET, HEAD' })
   if (path === '/healthz') {
-    const stuck = network.groups.failures?.().filter(({ needsRestart }) => needsRestart) ?? []
+    const stuck = network.groups?.failures?.().filter(({ needsRestart }) => needsRestart) ?? []
     return stuck.length === 0 ? answer(200, 'ok\n') : answer(503, stuck.map(({ reason }) => `${reason}\n`).join(''))
   }
   if (path === '/readyz') {

@@ -1,6 +1,6 @@
 import type { Endpoint } from '@mosaik/core'
 import { createClosing } from '@mosaik/core/internal'
-import type { Network } from './types.ts'
+import type { OpenLayers, StreamsLayer } from './layers.ts'
 
 /** The timeout of a close that was given none, ms. It does not apply to the delivery of stream items. */
 const DEFAULT_CLOSE_MS = 5_000
@@ -13,7 +13,7 @@ const ABORT_MS = 2
 /** Time in which a member that was cut off unlocks its store, so that the next node can open it, ms. */
 const RELEASE_MS = 100
 
-export type Layers = Pick<Network, 'discovery' | 'streams' | 'functions' | 'groups' | 'collections'> & { readonly inspector: Disposable }
+export type InspectedLayers = OpenLayers & { readonly inspector: Disposable }
 
 export interface ShutdownHooks {
   /** Returns true if a signal has asked the process to stop. */
@@ -28,7 +28,7 @@ export interface ShutdownHooks {
 
 /** Closes a network: takes no new work, lets the running handlers finish, and closes the layers from the top down. */
 export class Shutdown {
-  readonly #layers: Layers
+  readonly #layers: InspectedLayers
   readonly #hooks: ShutdownHooks
   readonly #endpoint: Endpoint
   readonly #closing = createClosing()
@@ -40,7 +40,7 @@ export class Shutdown {
   /** Functions that each adapt a running step to a new timeout. */
   readonly #onTimeout = new Set<() => void>()
 
-  constructor(layers: Layers, hooks: ShutdownHooks) {
+  constructor(layers: InspectedLayers, hooks: ShutdownHooks) {
     this.#layers = layers
     this.#hooks = hooks
     this.#endpoint = layers.discovery.endpoint
@@ -66,42 +66,43 @@ export class Shutdown {
   }
 
   async #run(): Promise<void> {
-    const { discovery, functions, groups, collections, inspector } = this.#layers
+    const { discovery, streams, functions, groups, collections, inspector } = this.#layers
     const { onBegun, onDrained, onClosed } = this.#hooks
     onBegun()
-    const calls = functions.drain?.()
+    const calls = functions?.drain?.()
     if (calls !== undefined) {
-      collections.windDown?.(this.#leftForHandlers())
+      collections?.windDown?.(this.#leftForHandlers())
       await this.#atMost(this.#leftForHandlers, calls)
     }
     // Work loops end before anything closes. Otherwise a job would fail on what it uses, and lose an attempt.
-    const loops = collections.drain?.(this.#leftForHandlers())
+    const loops = collections?.drain?.(this.#leftForHandlers())
     if (loops !== undefined) await this.#atMost(this.#leftUntilAborted, loops)
 
     inspector[Symbol.dispose]()
-    const replies = functions.close({ timeout: this.#leftForHandlers() })
-    if (functions.isUsed) await this.#atMost(this.#leftUntilAborted, replies)
-    const leases = collections.finish?.(0)
+    const replies = functions?.close({ timeout: this.#leftForHandlers() })
+    if (replies !== undefined && functions?.isUsed === true) await this.#atMost(this.#leftUntilAborted, replies)
+    const leases = collections?.finish?.(0)
     if (leases !== undefined) await this.#atMost(() => this.#left() / 3, leases)
     onDrained()
 
     // The groups leave while the streams deliver, so that a slow consumer delays no handover. A layer that is late is cut off when
     // the endpoint closes.
-    const delivered = this.#closeStreams()
-    const closing = [replies, collections.close()]
-    const leaving = groups.close({ timeout: Math.min(beforeGoodbye(this.#left()), MAX_HANDOVER_MS) })
+    const delivered = streams && this.#closeStreams(streams)
+    const closing = [replies, collections?.close()]
+    const leaving = groups?.close({ timeout: Math.min(beforeGoodbye(this.#left()), MAX_HANDOVER_MS) })
     const groupsClosed = Promise.allSettled([leaving])
-    await Promise.all([delivered, ...[...closing, leaving].map((work) => this.#atMost(this.#left, work))])
+    const pending = [...closing, leaving].filter((work) => work !== undefined)
+    await Promise.all([delivered, ...pending.map((work) => this.#atMost(this.#left, work))])
     for (const layer of [discovery, this.#endpoint]) await this.#atMost(this.#left, layer.close())
     await this.#atMost(() => RELEASE_MS, groupsClosed)
     if (onClosed !== undefined) await this.#atMost(() => Math.max(this.#left(), CLOSE_RESERVE_MS), onClosed())
   }
 
   /** Delivers the queued stream items. Unless the program gives a timeout, that lasts for as long as their consumers keep reading. */
-  async #closeStreams(): Promise<void> {
+  async #closeStreams(streams: StreamsLayer): Promise<void> {
     const { clock } = this.#endpoint
     const left = (): number => Math.max(1, this.#limit - clock.monotonic())
-    const close = (): Promise<void> => this.#layers.streams.close({ timeout: beforeGoodbye(left()) })
+    const close = (): Promise<void> => streams.close({ timeout: beforeGoodbye(left()) })
     const shorten = (): void => void close()
     const beganAt = clock.monotonic()
     this.#onTimeout.add(shorten)

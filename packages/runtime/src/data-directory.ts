@@ -1,9 +1,8 @@
 import { generateSecretKey, MosaikError, secretKey, seedOf } from '@mosaik/core'
-import type { Disk, GroupId, SecretKey } from '@mosaik/core'
+import type { Disk, SecretKey } from '@mosaik/core'
 import { diskTroubleOf, retryingBusyFiles } from '@mosaik/core/internal'
 import { systemClock } from '@mosaik/core/system'
-import { fileLog } from '@mosaik/raft'
-import type { LogStore } from '@mosaik/raft'
+import type { GroupsSettings } from './types.ts'
 
 const KEY_FILE = 'secret-key'
 /** Maximum size of the secret key file, bytes: enough for 64 hex digits and any white space that an editor adds. */
@@ -12,7 +11,7 @@ const MAX_KEY_BYTES = 256
 /** The directory in which a node keeps its identity and the logs of its groups. It stays locked until `close`. */
 export interface DataDirectory {
   readonly secretKey: SecretKey
-  storage(group: GroupId): LogStore
+  readonly groups: NonNullable<GroupsSettings['directory']>
   close(): Promise<void>
 }
 
@@ -29,7 +28,7 @@ export async function openDataDirectory(disk: Disk, path: string, given: SecretK
       const stored = (await disk.list(directory)).includes('groups') ? await disk.list(`${directory}/groups`) : []
       return {
         secretKey: given ?? (await readKey(disk, directory)) ?? (await createKey(disk, directory)),
-        storage: Object.assign((group: GroupId) => fileLog(`${directory}/groups/${group}`, { disk }), { stored }),
+        groups: { disk, path: `${directory}/groups`, stored },
         close: () => lock.unlock(),
       }
     } catch (error) {

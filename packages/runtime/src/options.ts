@@ -2,14 +2,13 @@ import type { Duration } from '@mosaik/core'
 import { check, optionNames, type OptionNames, refuseSpellings } from '@mosaik/core/internal'
 import type { DiscoveryOptions } from '@mosaik/discovery'
 import type { InspectorOptions } from '@mosaik/inspect'
-import type { GroupsOptions, ReplicaOptions } from '@mosaik/raft'
-import type { CloseOnSignalOptions, NetworkOptions } from './types.ts'
+import type { AnyNodeOptions, CloseOnSignalOptions, GroupsSettings } from './types.ts'
 
 export const MAX_CLOSE_TIMEOUT = '24h'
 const MEMBERS = { min: 1, max: 255, default: undefined }
 
-/** The option names that `createNetwork` knows. Each subsystem checks its own nested options. */
-export const NETWORK: OptionNames = optionNames<NetworkOptions>('createNetwork', {
+/** The option names that `createNetwork` and `createNode` know. Each layer checks its own nested options. */
+export const NETWORK: OptionNames = optionNames<AnyNodeOptions>('createNetwork', {
   bootstrap: true,
   dataDir: true,
   env: true,
@@ -32,7 +31,7 @@ export const NETWORK: OptionNames = optionNames<NetworkOptions>('createNetwork',
   client: true,
   zone: true,
   memoryLimit: true,
-  inspect: optionNames<Exclude<NetworkOptions['inspect'], false | undefined>>('inspect', { requireTicket: true }),
+  inspect: optionNames<Exclude<AnyNodeOptions['inspect'], false | undefined>>('inspect', { requireTicket: true }),
   logger: true,
   metrics: true,
   signal: true,
@@ -44,8 +43,8 @@ export function closeTimeout(options: { readonly timeout?: Duration } | undefine
   return check.duration('timeout', options?.timeout, { min: 0, max: MAX_CLOSE_TIMEOUT, default: undefined })
 }
 
-/** Returns the network's `groups` options, completed from its own {@link ReplicaOptions}, `client` and `zone`. */
-export function groupsOptions(options: ReplicaOptions & Pick<NetworkOptions, 'groups' | 'client' | 'zone'>): GroupsOptions {
+/** Returns the network's `groups` options, completed from its own `replicas`, `quorum`, `existing`, `client` and `zone`. */
+export function groupsOptions(options: AnyNodeOptions): GroupsSettings {
   return withDefaults(check.options('groups', options.groups), {
     replicas: check.integer('replicas', options.replicas, MEMBERS),
     quorum: check.integer('quorum', options.quorum, MEMBERS),
@@ -62,21 +61,16 @@ export function withDefaults<T extends object>(options: T, defaults: { readonly 
 }
 
 /**
- * Returns the inspector's options. If the node is configured to leave names out of its catalog entry, the inspector's
- * reports omit them too.
- */
-export function inspectorOptions(options: NetworkOptions['inspect'], { about }: DiscoveryOptions = {}): InspectorOptions {
-  const names = about !== false && about?.names !== false
-  return options === false ? { serve: false, names } : { ...check.options('inspect', options), names }
-}
-
-/**
  * Builds the discovery options from the network's options. The top-level `bootstrap` addresses are appended to
  * `discovery.bootstrap`. With `zeroConfig: 'internet'`, `dht` defaults to the public DHT.
  */
-export function discoveryOptions({ discovery, bootstrap = [], zeroConfig }: NetworkOptions): DiscoveryOptions {
+export function discoveryOptions({ discovery, bootstrap = [], zeroConfig }: AnyNodeOptions): DiscoveryOptions {
   const own = check.options('discovery', discovery)
   const added = check.list('bootstrap', bootstrap, check.target)
   const given = added.length === 0 ? own : { ...own, bootstrap: [own.bootstrap ?? [], added].flat() }
   return (zeroConfig === true || zeroConfig === 'internet') && given.dht === undefined ? { ...given, dht: 'public' } : given
+}
+
+export function inspectorOptions(options: AnyNodeOptions['inspect']): InspectorOptions {
+  return options === false ? { serve: false } : check.options('inspect', options)
 }

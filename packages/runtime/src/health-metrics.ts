@@ -1,20 +1,18 @@
 import { type DiskSpace, type Gauge, type GroupId, type MetricsScope, shortId } from '@mosaik/core'
 import { metricsScope } from '@mosaik/core/internal'
-import type { Groups } from '@mosaik/raft'
-import type { Network } from './types.ts'
-
-type Measured = Pick<Network, 'groups' | 'collections'>
+import type { GroupsLayer, OpenLayers } from './layers.ts'
 
 /**
  * Sets the gauges for readiness, the states of groups, clients and disk space whenever the registry is read, until `signal` aborts. A
  * group cannot report its own failure, because its series end with it.
  */
-export function reportHealth({ groups, collections }: Measured, isReady: () => boolean, signal: AbortSignal): void {
-  const { metrics, networkId } = groups.endpoint
+export function reportHealth(layers: OpenLayers, isReady: () => boolean, signal: AbortSignal): void {
+  const { discovery, groups } = layers
+  const { metrics, networkId } = discovery.endpoint
   const network = shortId(networkId)
   const measure = spaceMeter(groups)
   const findStores = storeFinder(groups)
-  const stopListening = groups.onTransition?.(() => {
+  const stopListening = groups?.onTransition?.(() => {
     // Gives the first reader a value.
     stopListening?.()
     measure()
@@ -30,15 +28,10 @@ export function reportHealth({ groups, collections }: Measured, isReady: () => b
     reset()
     scope = metricsScope(metrics)
     const ready = scope.gauge('mosaik.network.ready', { network })
-    const failed = (groups.failures?.() ?? []).map(({ id, name }) =>
+    const failed = (groups?.failures?.() ?? []).map(({ id, name }) =>
       scope.gauge('mosaik.groups.failed', { network, group: shortId(id), name: name ?? shortId(id) }),
     )
-    raised = [
-      ...(isReady() ? [ready] : []),
-      ...failed,
-      ...stateGauges(groups, scope, network),
-      ...clientGauges({ groups, collections }, scope, network),
-    ]
+    raised = [...(isReady() ? [ready] : []), ...failed, ...stateGauges(groups, scope, network), ...clientGauges(layers, scope, network)]
     for (const gauge of raised) gauge.add(1)
     findStores()
     for (const [id, { space }] of measure()) {
@@ -59,27 +52,27 @@ export function reportHealth({ groups, collections }: Measured, isReady: () => b
 }
 
 /** Returns the gauges that count the items of the node's list of groups, once for each item. */
-function stateGauges(groups: Groups, scope: MetricsScope, network: string): Gauge[] {
-  return (groups.list?.() ?? []).map(({ id, name, role, state }) => {
+function stateGauges(groups: GroupsLayer | undefined, scope: MetricsScope, network: string): Gauge[] {
+  return (groups?.list?.() ?? []).map(({ id, name, role, state }) => {
     const group = id === undefined ? '' : shortId(id)
     return scope.gauge('mosaik.groups.state', { network, group, name: name ?? group, role, state })
   })
 }
 
 /** Returns a function that starts to look for unopened stores. The next reader gets the result, so that none waits for a disk. */
-function storeFinder(groups: Groups): () => void {
+function storeFinder(groups: GroupsLayer | undefined): () => void {
   let isFinding = false
   return () => {
     if (isFinding) return
     isFinding = true
     // A directory that cannot be read fails the groups that need it, and those report that.
-    void Promise.allSettled([groups.findStores?.()]).then(() => (isFinding = false))
+    void Promise.allSettled([groups?.findStores?.()]).then(() => (isFinding = false))
   }
 }
 
 /** Sets the gauges of the clients' lag, and returns the gauges that count clients, once for each client. */
-function clientGauges({ groups, collections }: Measured, scope: MetricsScope, network: string): Gauge[] {
-  const served = groups.describe().flatMap(({ id, clients = [] }) => {
+function clientGauges({ groups, collections }: OpenLayers, scope: MetricsScope, network: string): Gauge[] {
+  const served = (groups?.describe() ?? []).flatMap(({ id, clients = [] }) => {
     if (clients.length === 0) return []
     const labels = { network, group: shortId(id) }
     scope.gauge('mosaik.groups.clients.lag', labels).set(Math.max(...clients.map(({ lag }) => lag)))
@@ -87,7 +80,7 @@ function clientGauges({ groups, collections }: Measured, scope: MetricsScope, ne
     const count = scope.gauge('mosaik.groups.clients', labels)
     return clients.map(() => count)
   })
-  const online = (collections.describeDatabases?.() ?? []).flatMap(({ group, isOnline, client }) => {
+  const online = (collections?.describeDatabases?.() ?? []).flatMap(({ group, isOnline, client }) => {
     if (client === undefined) return []
     const gauge = scope.gauge('mosaik.groups.client.online', { network, group: shortId(group), replica: client.replica ?? '' })
     return isOnline ? [gauge] : []
@@ -102,12 +95,12 @@ interface Measurement {
 }
 
 /** Returns a function that starts to measure each store's disk, and returns the previous results, so it never waits for a disk. */
-function spaceMeter(groups: Groups): () => ReadonlyMap<GroupId, Measurement> {
+function spaceMeter(groups: GroupsLayer | undefined): () => ReadonlyMap<GroupId, Measurement> {
   let latest = new Map<GroupId, Measurement>()
   return () => {
     const previous = latest
     latest = new Map()
-    for (const { id, store } of groups.describe()) {
+    for (const { id, store } of groups?.describe() ?? []) {
       const measurement = previous.get(id) ?? {}
       latest.set(id, measurement)
       if (store.space === undefined || measurement.isPending === true) continue
