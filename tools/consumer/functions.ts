@@ -89,6 +89,7 @@ export const facts = {
   ids: [Quote.id, handler.id, quote.id] satisfies (FunctionId & UniqueId)[],
   name: Quote.name satisfies string,
   stats: handler.stats satisfies { served: number; failed: number; refused: number; inflight: number },
+  owner: quote.ownerOf('tea') satisfies string | undefined,
   handlers: quote.handlers satisfies Watch<readonly PeerView[]>,
   isOnline: search.isOnline satisfies boolean,
   call: currentCall() satisfies CallContext | undefined,

@@ -93,14 +93,18 @@ export function callerSettings(defaults: FunctionDefaults, options: CallerOption
   }
 }
 
+export function checkKey(key: string): string {
+  return check.text<string>('key', key, { min: 0, max: 1024 })
+}
+
 export function callSettings(options: FunctionCallOptions | undefined): CallSettings {
   const { signal, timeout, key, peer, metadata } = check.options('options', options)
   if (key !== undefined && peer !== undefined)
-    throw new MosaikError('ERR_INVALID_OPTION', 'key and peer both choose the handler of a call; give only one of them')
+    throw new MosaikError('ERR_INVALID_OPTION', 'key and peer both choose the handler of a call; pass only one of them')
   return {
     signal: signal === undefined ? undefined : check.having('signal', signal, ['throwIfAborted', 'addEventListener']),
     timeout: checkTimeout(timeout),
-    key: key === undefined ? undefined : check.text<string>('key', key, { min: 0, max: 1024 }),
+    key: key === undefined ? undefined : checkKey(key),
     peer: peer === undefined ? undefined : check.peerId('peer', peer),
     metadata: metadata === undefined ? undefined : check.options('metadata', metadata),
   }

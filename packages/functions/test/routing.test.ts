@@ -370,3 +370,77 @@ describe('access', () => {
     }),
   )
 })
+
+describe('ownerOf', () => {
+  const KEYS = ['', ...times(100, (i) => `key ${i}`)]
+  /** Checks that the owners are the nodes that calls reach, and returns the number of different owners. */
+  async function countOwners(who): Promise<number> {
+    const owners = KEYS.map((key) => who.ownerOf(key))
+    expect(await Promise.all(KEYS.map((key) => who.call(undefined, { key })))).toEqual(owners)
+    return new Set(owners).size
+  }
+
+  it(
+    'names the node that a call with the key reaches, while handlers join, leave and die',
+    staged(async ({ nodes, world }) => {
+      const [own, leaving, dying] = await nodes(3)
+      const who = own.functions.caller(Who)
+      expect(who.ownerOf('a')).toBeUndefined()
+      const handler = serveWho(leaving)
+      for (const server of [own, dying]) serveWho(server)
+      await ready(who, 3)
+      expect(await countOwners(who)).toBe(3)
+      expect(await countOwners(own.functions.caller(Who, { includeLocal: false }))).toBe(2)
+      await handler.close()
+      await who.when.unavailable({ minimumOf: 3 })
+      expect(await countOwners(who)).toBe(2)
+      world.crash(dying.endpoint)
+      await who.when.unavailable({ minimumOf: 2 })
+      expect(await countOwners(who)).toBe(1)
+      await who.close()
+      expect(who.ownerOf('a')).toBeUndefined()
+    }),
+  )
+
+  it(
+    'follows a rule that changes its verdict, as a call does',
+    staged(async ({ nodes }) => {
+      const [client, a, b] = await nodes(3)
+      for (const server of [a, b]) serveWho(server)
+      let allowed = [a.id, b.id]
+      const who = await ready(client.functions.caller(Who, { require: ({ peerId }) => allowed.includes(peerId) }), 2)
+      allowed = [a.id]
+      expect(await countOwners(who)).toBe(1)
+      allowed = []
+      expect(who.ownerOf('a')).toBeUndefined()
+      allowed = [b.id]
+      expect(who.ownerOf('a')).toBe(b.id)
+    }),
+  )
+
+  it(
+    'names a closing node for its running calls, which can still call it',
+    staged(async ({ node, sleep }) => {
+      const only = await node()
+      const Outer = defineFunction<void, number>('outer')
+      const who = only.functions.caller(Who)
+      serveWho(only)
+      only.functions.serve(Outer, () => sleep(100).then(() => countOwners(who)))
+      const running = only.functions.caller(Outer).call()
+      await sleep(50)
+      const closed = only.functions.close()
+      await sleep(10)
+      expect(who.ownerOf('a')).toBeUndefined()
+      expect(await running).toBe(1)
+      await closed
+    }),
+  )
+
+  it(
+    'refuses what a call refuses as a key',
+    staged(async ({ node }) => {
+      const who = (await node()).functions.caller(Who)
+      for (const key of [undefined, 7, 'x'.repeat(1025)]) expect(() => who.ownerOf(key)).toThrow(withCode('ERR_INVALID_OPTION'))
+    }),
+  )
+})

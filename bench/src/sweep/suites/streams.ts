@@ -17,6 +17,7 @@ import { atOnce, closeAll, countAsync, inTurn, reached } from '../work.ts'
 export const STREAM_SUITES: readonly Suite[] = [
   { name: 'many streams and groups', n: 40, of: 'streams, functions or groups', run: manyOfEach },
   { name: 'streaming calls and subscribers', n: 500, of: 'calls or subscribers', run: manyOnOne },
+  { name: 'owners of keys', n: 2_000, of: 'keys, beside N / 100 functions', run: ownersOfKeys },
 ]
 
 /** The two ends of a stream. */
@@ -119,4 +120,18 @@ async function consumersOfOne(sheet: Sheet, one: Network, two: Network, total: n
     inTurn(20, (i) => Promise.all([producer.send(order(i)), ...consumers.map((each) => each.receive())])),
   )
   await sheet.once('N / 5 consumers of one stream: closing', total, () => closeAll(consumers))
+}
+
+async function ownersOfKeys(sheet: Sheet, rig: Rig, n: number): Promise<void> {
+  const one = await rig.node()
+  const handlers = [one, await rig.peer(one), await rig.peer(one)]
+  const Edit = defineFunction<void, void>('edit')
+  const others = times(n / 100, (i) => defineFunction<void, void>(`other/${i}`))
+  for (const { functions } of handlers) for (const definition of [Edit, ...others]) functions.serve(definition, () => {})
+  const caller = one.functions.caller(Edit)
+  const withRule = one.functions.caller(Edit, { require: () => true })
+  await Promise.all([caller, withRule].map(({ when }) => when.available({ minimumOf: handlers.length })))
+  const keys = times(n, (i) => `room ${i}`)
+  await sheet.eachOf('ownerOf, of 3 handlers', n, () => keys.map((key) => caller.ownerOf(key)))
+  await sheet.eachOf('ownerOf, with `require`', n, () => keys.map((key) => withRule.ownerOf(key)))
 }

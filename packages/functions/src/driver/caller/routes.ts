@@ -166,7 +166,7 @@ export class CallRoutes {
   eligible: readonly CallRoute[] = []
   /** Whether the caller has used `callAll`. */
   callsAll = false
-  /** Whether the caller has made a call with a key. */
+  /** Whether the caller has made a call with a key, or has asked for a key's owner. */
   #usesKeys = false
   readonly #nodeOf: (peerId: PeerId) => HandlerNode
   /** The nodes that offer the function and are not marked as unreachable in the catalog. */
@@ -251,7 +251,7 @@ export class CallRoutes {
   }
 
   /** Returns the only handler that the call may go to. Returns undefined if there is none, or if any will do. */
-  pinned({ peer, keyHash, isNested }: RouteWish): CallRoute | undefined {
+  pinned({ peer, keyHash, isNested }: Omit<RouteWish, 'avoids'>): CallRoute | undefined {
     const last = this.#lastResort
     const mayStay = last !== undefined && (isNested || !this.events.isClosing)
     if (mayStay && (peer === undefined ? this.eligible.length === 0 : peer === last.peerId)) return last
@@ -266,15 +266,13 @@ export class CallRoutes {
   choose(wish: RouteWish): CallRoute | undefined {
     const route = this.pinned(wish) ?? (wish.peer === undefined ? this.#any(wish) : undefined)
     if (route === undefined || !route.isOpen || wish.avoids(route)) return undefined
-    if (!hasRules(this.settings.rules) || route.check.refusal(route.view) === undefined) return route
-    // The review comes later, because it dispatches other calls, and a rule that keeps changing its verdict would loop.
-    this.eligible = this.eligible.filter((other) => other !== route)
-    if (route === this.#lastResort) this.#lastResort = undefined
-    this.context.clock.after(REVIEW_MS, () => {
-      this.review()
-      this.events.onChange()
-    })
-    return this.choose(wish)
+    return this.#recheck(route) ? route : this.choose(wish)
+  }
+
+  /** Returns the handler that a call with this key would go to or wait for. Returns undefined if there is none. */
+  owner(keyHash: number, isNested: boolean): CallRoute | undefined {
+    const route = this.pinned({ peer: undefined, keyHash, isNested })
+    return route === undefined || this.#recheck(route) ? route : this.owner(keyHash, isNested)
   }
 
   /** Returns the refusal that keeps a call waiting, and the handler that it came from. Prefers the handler `last`. */
@@ -335,6 +333,19 @@ export class CallRoutes {
     }
     this.#offering.clear()
     this.review()
+  }
+
+  /** Returns whether the caller's rules still accept a handler. If they do not, the handler is no longer eligible. */
+  #recheck(route: CallRoute): boolean {
+    if (!hasRules(this.settings.rules) || route.check.refusal(route.view) === undefined) return true
+    // The review comes later, because it dispatches other calls, and a rule that keeps changing its verdict would loop.
+    this.eligible = this.eligible.filter((other) => other !== route)
+    if (route === this.#lastResort) this.#lastResort = undefined
+    this.context.clock.after(REVIEW_MS, () => {
+      this.review()
+      this.events.onChange()
+    })
+    return false
   }
 
   #tryAll(): void {
