@@ -75,9 +75,19 @@ const certificate = (role: AmdRole, change: (fields: Parameters<NonNullable<AmdC
   certificate: (fields, one) => (one === role ? change(fields) : undefined),
 })
 
+it('a report of version 6 is verified like one of version 5', () => {
+  expect(judge(write(0, 6)).measurements).toEqual(judge(write(0, 5)).measurements)
+})
+
+it.each([0x00, 0x11, 0x12, 0x1f])('model %d of family 1Ah is a Turin', (model) => {
+  const report = createAmdMachine(vendor, NOW, write(0x188, 0x1a, model)).report(new Uint8Array(64))
+  expect(inspectEvidence(report)).toMatchObject({ product: 'Turin', tcb: { fmc: expect.any(Number) } })
+})
+
 // Each case fails exactly one verification step, and would pass without that step.
 const table: readonly (readonly [step: string, reason: string, setting: Setting])[] = [
-  ['version', 'unsupported', write(0, 6)],
+  ['version', 'unsupported', write(0, 7)],
+  ['model', 'unsupported', write(0x188, 0x1a, 0x20)],
   ['kind of signature', 'unsupported', write(0x34, 2)],
   ['kind of signer', 'unsupported', write(0x48, 7 << 2)],
   ['product', 'unsupported', write(0x188, 0x1b)],

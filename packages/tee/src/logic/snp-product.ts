@@ -11,7 +11,7 @@ export function productOf(family: number, model: number): SnpProduct | undefined
     if (model <= 0x0f) return 'Milan'
     return (model >= 0x10 && model <= 0x1f) || (model >= 0xa0 && model <= 0xaf) ? 'Genoa' : undefined
   }
-  return family === 0x1a && model <= 0x11 ? 'Turin' : undefined
+  return family === 0x1a && model <= 0x1f ? 'Turin' : undefined
 }
 
 /**

@@ -1,9 +1,9 @@
 import { refuseSnp } from '../logic/refusal.ts'
-import { productOf, type SnpProduct, tcbOf } from '../logic/snp-product.ts'
+import { productOf, PRODUCTS, type SnpProduct, tcbOf } from '../logic/snp-product.ts'
 import type { SnpMeasurements, SnpTcb } from '../types.ts'
 import { isZero } from './bytes.ts'
 
-/** An attestation report of SEV-SNP, versions 2 to 5. */
+/** An attestation report of SEV-SNP, versions 2 to 6. The fields that are read here have the same place in each. */
 export interface SnpReport {
   readonly version: number
   readonly measurements: SnpMeasurements
@@ -41,7 +41,7 @@ export function readSnpReport(bytes: Uint8Array): SnpReport {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   const at = (offset: number, length: number): Uint8Array => bytes.subarray(offset, offset + length)
   const version = view.getUint32(0, true)
-  if (version < 2 || version > 5) refuseSnp('unsupported', `the report has version ${version}; expected 2 to 5`)
+  if (version < 2 || version > 6) refuseSnp('unsupported', `the report has version ${version}; expected 2 to 6`)
   const algorithm = view.getUint32(0x34, true)
   if (algorithm !== ECDSA_P384) refuseSnp('unsupported', `the signature has type ${algorithm}; expected ${ECDSA_P384} (ECDSA P-384)`)
   const signer =
@@ -52,7 +52,10 @@ export function readSnpReport(bytes: Uint8Array): SnpReport {
     version === 2
       ? undefined
       : (productOf(family, model) ??
-        refuseSnp('unsupported', `the report is from an unknown processor of family ${family}, model ${model}`))
+        refuseSnp(
+          'unsupported',
+          `the report is from an unknown processor of family ${family}, model ${model}; supported are ${PRODUCTS.join(', ')}`,
+        ))
   const [packedTcb, packedCommittedTcb] = [at(0x180, 8), at(0x1e0, 8)]
   return {
     version,
