@@ -62,7 +62,7 @@ export function dataForm(value: object): object {
   if (types.isMap(value)) return new Map(value)
   if (types.isSet(value)) return new Set(value)
   if (types.isAnyArrayBuffer(value)) return new Uint8Array(value)
-  if (ArrayBuffer.isView(value)) return isBytes(value) ? bytesOf(value) : (typedArrayView(value) ?? refuse(value))
+  if (ArrayBuffer.isView(value)) return isBytes(value) ? bytesOf(value) : (typedArrayView(value) ?? refuseView(value))
   if (Error.isError(value) || types.isBoxedPrimitive(value) || typeof (value as { then?: unknown }).then === 'function')
     return refuse(value)
   if (Symbol.iterator in value)
@@ -85,6 +85,14 @@ function isKeyed(value: { readonly [Symbol.iterator]: unknown; readonly entries?
 
 function bytesOf({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array {
   return new Uint8Array(buffer, byteOffset, byteLength)
+}
+
+/** Refuses one of the two views that the encoders do not support: a `Float16Array` or a `DataView`. */
+function refuseView(value: ArrayBufferView): never {
+  const conversion = types.isDataView(value)
+    ? 'new Uint8Array(value.buffer, value.byteOffset, value.byteLength)'
+    : 'Float32Array.from(value)'
+  return refuse(value, `; convert it with ${conversion}`)
 }
 
 function refuse(value: object, advice: string = ''): never {
