@@ -135,6 +135,19 @@ describe('handing over leadership', () => {
       'that peer is not a connected member',
     ])
   })
+
+  it('describes a target that lags, and does not blame the leader', { tags: ['slow'] }, async () => {
+    await using world = new GroupWorld('slow target')
+    const nodes = await world.voters(3, { replicas: 3 })
+    const leader = await world.ledBySame(nodes)
+    const [target, other] = nodes.filter((node) => node !== leader)
+    world.sim.shapePath(leader.member.endpoint, target.member.endpoint, { bandwidth: 100_000 })
+    for (let i = 0; i < 300; i++) await world.run(leader.group.execute('x'.repeat(10_000)))
+    const failure = (node) => node.group.transferLeadership(target.id).catch((error) => error.message)
+    const [onLeader, onOther] = await world.run(Promise.all([failure(leader), failure(other)]))
+    expect(onLeader).toMatch(/ms: that voter still lacks \d+ of the leader's log entries; check its link/)
+    expect(onOther).toContain(`ms: that voter may lack entries of the log, or may not reach the leader ${leader.id}`)
+  })
 })
 
 describe('a pending wait', () => {
