@@ -3,7 +3,7 @@ import { format } from 'node:util'
 import { secretKey } from '@mosaik/core'
 import { fileLog, groupKey } from '@mosaik/raft'
 import { expect, it, onTestFinished } from 'vitest'
-import { withGroupVariables } from '../../node/src/environment.ts'
+import { withGroupVariables } from '../../runtime/src/environment.ts'
 import { simWorld } from '../../node/src/testing/index.ts'
 import { sqliteMachine } from '../src/index.ts'
 
