@@ -14,6 +14,7 @@ import { systemClock } from 'mosaik/core/system'
 import { endpointSuite } from 'mosaik/core/testing'
 import { logStoreSuite } from 'mosaik/raft/testing'
 import { afterAll, describe, expect, it } from 'vitest'
+import { operate } from '../tools/test/composed-nodes.ts'
 import { killAll, start } from '../tools/test/terminal.ts'
 import { TIME_FACTOR } from '../tools/test/time.ts'
 import { libp2pEndpoint } from './composing/libp2p-endpoint.ts'
@@ -100,3 +101,10 @@ it.concurrent('the program that uses both parts counts, and ends', async () => {
   await program.first(/^visits: 1$/m)
   expect(await program.ended).toBe(0)
 })
+
+it.concurrent.each([
+  ['examples/composing/streams-node.ts', 'temperatures', false],
+  ['examples/composing/collections-node.ts', 'stock', true],
+])('%s answers its probes, shows in the tools, and stops at SIGTERM', { timeout: 60_000 * TIME_FACTOR }, (program, shown, isBackedUp) =>
+  operate(['--conditions=@mosaik/source', program], shown, isBackedUp),
+)

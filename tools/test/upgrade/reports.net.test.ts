@@ -3,6 +3,8 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as current from '@mosaik/node'
+import { createNode } from '@mosaik/runtime'
+import { createStreams } from '@mosaik/streams'
 import { afterAll, expect, it } from 'vitest'
 import { LOOPBACK } from '../transports.ts'
 import { unpackPrevious } from './previous.ts'
@@ -28,4 +30,14 @@ it('each release reads the warnings of the other, and this one knows their reaso
     expect.stringMatching(/^no connection: .* network secret/),
     expect.stringMatching(/^the bootstrap address \S+ cannot be reached/),
   ])
+})
+
+it('the previous release and a node with only streams read the reports of each other', async () => {
+  const options = { listen: [LOOPBACK.tls], logger: false }
+  await using older = await previous.createNetwork('mixed', options)
+  await using newer = await createNode('mixed', { streams: createStreams }, { ...options, bootstrap: older.local.addresses })
+  older.database('shop')
+  newer.streams.produce(current.defineStream('prices'))
+  expect(await previous.inspect(older, newer.local.addresses[0])).toMatchObject({ streams: [{ name: 'prices' }], groups: [] })
+  expect(await current.inspect(newer, older.local.addresses[0])).toMatchObject({ streams: [], groupList: [{ name: 'shop' }] })
 })
