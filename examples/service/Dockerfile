@@ -7,6 +7,8 @@ COPY *.ts ./
 
 # The path lets `exec` find the command `mosaik`. A container has no other processes to look for.
 ENV NODE_ENV=production PATH=/app/node_modules/.bin:$PATH MOSAIK_ZERO_CONFIG=off MOSAIK_NETWORK_ID=shop
+# Listen on every interface of the container, with IPv6 and IPv4. On a kernel without IPv6, set HOST to 0.0.0.0.
+ENV HOST=::
 USER 1000:1000
 EXPOSE 3000 9090 4001/tcp 4001/udp
 HEALTHCHECK --interval=2s --start-period=60s \

@@ -1,13 +1,13 @@
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import Fastify from 'fastify'
 import { createNetwork, defineFunction, healthHandler, MosaikError } from 'mosaik'
 import { z } from 'zod'
 import { Logins, Mails, Order, Orders, Requests } from './shop.ts'
 
+const { HOST = '127.0.0.1', PORT = 3000, HEALTH_PORT = 9090, NODE_APP_INSTANCE = 0 } = process.env
 const Status = defineFunction<null, { pid: number; orders: number }>('status')
 
 const app = Fastify({ logger: { level: 'warn' }, return503OnClosing: false })
@@ -90,12 +90,11 @@ const probes = createServer((request, response) => {
   else health(request, response)
 })
 // Under pm2 each process needs its own port, or every scrape would read another process's counters.
-probes.listen(Number(process.env['HEALTH_PORT'] ?? 9090) + Number(process.env['NODE_APP_INSTANCE'] ?? 0))
+probes.listen(Number(HEALTH_PORT) + Number(NODE_APP_INSTANCE), HOST)
 await once(probes, 'listening')
 // pm2 starts one process at a time, but a new service needs all three.
 setTimeout(() => db.group.lineage === undefined && process.send?.('ready'), 5_000).unref()
 await network.ready()
 
-const { address: host } = probes.address() as AddressInfo // every interface, with IPv6 if the machine has it
-await app.listen({ host, port: Number(process.env['PORT'] ?? 3000) })
+console.log('listening on', await app.listen({ host: HOST, port: Number(PORT) }))
 process.send?.('ready') // pm2 stops the old process after this message

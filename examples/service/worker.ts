@@ -7,8 +7,8 @@ const db = network.database('shop')
 const mails = db.writer(Mails, { copy: false }) // this process holds only the jobs that it runs
 const reports = db.writer(Reports, { copy: false })
 
-const { HEALTH_PORT, NODE_APP_INSTANCE = 0 } = process.env // pm2 numbers its processes
-if (HEALTH_PORT) createServer(healthHandler(network)).listen(Number(HEALTH_PORT) + Number(NODE_APP_INSTANCE))
+const { HOST = '127.0.0.1', HEALTH_PORT, NODE_APP_INSTANCE = 0 } = process.env // pm2 numbers its processes
+if (HEALTH_PORT) createServer(healthHandler(network)).listen(Number(HEALTH_PORT) + Number(NODE_APP_INSTANCE), HOST)
 await network.ready()
 
 mails.work(({ data }) => console.log(`mail: ${data.subject}`), { concurrency: 8 }) // call your mail service here

@@ -47,6 +47,11 @@ export const COMMANDS: readonly Command[] = [
     command: `MOSAIK_REPLICAS=3 PORT=${port} npx -y pnpm@12 start examples/express/server.ts`,
     elsewhere: 'examples/express.process.test.ts',
   })),
+  ...[
+    ...[1, 2, 3].map((n) => `MOSAIK_REPLICAS=3 PORT=300${n} HEALTH_PORT=909${n} node server.ts`),
+    `curl -X PUT http://127.0.0.1:3001/orders/1 -H 'content-type: application/json' -d '{"item":"tea","quantity":2}'`,
+    'curl http://127.0.0.1:3002/orders',
+  ].map((command) => ({ command, elsewhere: 'examples/service.process.test.ts' })),
   ...['ann', 'bob'].map((name) => ({ command: `node visits.ts ${name}`, elsewhere: 'examples/examples.process.test.ts' })),
   { command: 'npx -y pnpm@12 test', elsewhere: 'it runs this' },
   { command: 'npx -y pnpm@12 start examples/first.ts', prints: /^bob received 7\nbob reads 3200$/m, ends: true },

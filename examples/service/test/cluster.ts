@@ -18,6 +18,7 @@ const FAMILIES = {
 } as const
 const SERVICE_NAME = 'shop-peers.default.svc.cluster.local'
 const VARIABLES = {
+  HOST: /^ENV HOST=(.*)/m.exec(readFileSync(new URL('../Dockerfile', import.meta.url), 'utf8'))?.[1],
   MOSAIK_ZERO_CONFIG: 'off',
   MOSAIK_NETWORK_ID: 'shop',
   MOSAIK_NETWORK_SECRET: 'a secret that only this test knows',
