@@ -40,7 +40,12 @@ async function startShop() {
   /** Resolves when the directory has all earlier writes. */
   async function saved() {
     const since = Date.now()
-    const check = async () => expect((await history('--max-lag', '1m'))[0].lagMs).toBeLessThan(Date.now() - since - 100)
+    const check = async () => {
+      // The command takes the lag before it checks the bases, so the time of its answer would make the moment seem newer.
+      const asked = Date.now()
+      const [{ lagMs }] = await history('--max-lag', '1m')
+      expect(asked - lagMs).toBeGreaterThan(since)
+    }
     await vi.waitFor(check, { timeout: 60_000, interval: 200 })
   }
   const sql = openSql(network, { key: groupKey('sesame') })
