@@ -7,30 +7,37 @@ export interface ReadKey {
   readonly hash: UniqueId
   /** The secret with which a reader proves its key. */
   readonly secret: UniqueId
+  /** The Ed25519 key with which a reader checks that a peer has the full key. */
+  readonly publicKey: UniqueId
   /** The first 8 hex digits of the id of the database or collection that the key is for, if it is for one. */
   readonly owner: string | undefined
 }
 
 const PREFIX = 'mosaik-read-'
 const NO_OWNER = '00000000'
-const FIELDS = /([\da-f]{64})([\da-f]{64})([\da-f]{8})([\da-f]{8})(?![\da-f])/
+const FIELDS = /([\da-f]{64})([\da-f]{64})([\da-f]{64})([\da-f]{8})([\da-f]{8})(?![\da-f])/
 /** Matches the remains of a read key, but not a secret such as `mosaik-read-model`. */
 const REMAINS = /mosaik-read-(?:[\da-f]{8}|.{64})/is
 const DAMAGED =
   'the secret looks like a read key, but it is incomplete, mistyped, or has other characters around it; copy the whole output of "mosaik read-key". If it is an ordinary secret, pass uniqueId(secret), which selects the same group'
 const READ_ONLY = 'ReadOnly'
 
-export function formatReadKey({ hash, secret, owner = NO_OWNER }: ReadKey): string {
-  const fields = hash + secret + owner
+export function formatReadKey({ hash, secret, publicKey, owner = NO_OWNER }: ReadKey): string {
+  const fields = hash + secret + publicKey + owner
   return PREFIX + fields + checksumOf(fields)
 }
 
 /** Returns undefined for an ordinary secret. Throws for a damaged read key, because as a secret it would select another group. */
 export function parseReadKey(text: string): ReadKey | undefined {
-  const [all, hash = '', secret = '', owner = '', checksum] = FIELDS.exec(text) ?? []
-  const hasFields = all !== undefined && checksum === checksumOf(hash + secret + owner)
+  const [all, hash = '', secret = '', publicKey = '', owner = '', checksum] = FIELDS.exec(text) ?? []
+  const hasFields = all !== undefined && checksum === checksumOf(hash + secret + publicKey + owner)
   if (hasFields && text === PREFIX + all)
-    return { hash: hash as UniqueId, secret: secret as UniqueId, owner: owner === NO_OWNER ? undefined : owner }
+    return {
+      hash: hash as UniqueId,
+      secret: secret as UniqueId,
+      publicKey: publicKey as UniqueId,
+      owner: owner === NO_OWNER ? undefined : owner,
+    }
   if (hasFields || REMAINS.test(text)) throw new MosaikError('ERR_INVALID_OPTION', DAMAGED)
   return undefined
 }

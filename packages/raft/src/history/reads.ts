@@ -2,6 +2,7 @@
 import { type CloseReason, CloseReasons, createLink, type Endpoint, type GroupId, type Link, MosaikError, type PeerId } from '@mosaik/core'
 import { deadline } from '@mosaik/core/internal'
 import { callerSecretOf, type GroupKey } from '../group-key.ts'
+import { assertHoldsKey } from '../key-proof.ts'
 import { errorOf } from '../steer.ts'
 import {
   type BaseHead,
@@ -78,6 +79,8 @@ export async function readBase(endpoint: Endpoint, source: HistorySource): Promi
 class HistoryRequest {
   readonly link: Link
   readonly #source: HistorySource
+  readonly #endpoint: Endpoint
+  #isProved = false
 
   static async send(endpoint: Endpoint, source: HistorySource, action: 'read-log' | 'read-base'): Promise<HistoryRequest> {
     const { member, group, key, signal } = source
@@ -89,15 +92,24 @@ class HistoryRequest {
     const instruction = { group, action, to: undefined }
     const proof = steerProof(callerSecretOf(key), instruction, { networkId: endpoint.networkId, caller: endpoint.id, member })
     link.send(encodeSteerRequest({ ...instruction, proof }))
-    return new HistoryRequest(link, source)
+    return new HistoryRequest(endpoint, link, source)
   }
 
-  private constructor(link: Link, source: HistorySource) {
+  private constructor(endpoint: Endpoint, link: Link, source: HistorySource) {
+    this.#endpoint = endpoint
     this.link = link
     this.#source = source
   }
 
+  /** Returns no message before the member has proved that it has the full key. */
   async receive(): Promise<Uint8Array> {
+    const message = await this.#next()
+    if (!this.#isProved) await assertHoldsKey(this.#endpoint, this.#source)
+    this.#isProved = true
+    return message
+  }
+
+  async #next(): Promise<Uint8Array> {
     const { member, signal } = this.#source
     try {
       return await this.link.receive({ signal })
