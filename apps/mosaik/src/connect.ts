@@ -5,6 +5,7 @@ import { inspect, withRates } from '@mosaik/inspect'
 import { type Logger, MosaikError, type Network, type PeerId } from '@mosaik/node'
 import { invalidOption } from './errors.ts'
 import { createMonitor, type Monitor, type Overview, VISITOR } from './monitor/index.ts'
+import { KeyHolders } from './monitor/key-holders.ts'
 import { loadSetup, type Setup } from './setup.ts'
 
 /** Timeout for finding the first peer, ms. */
@@ -18,6 +19,8 @@ const SYNCED_PEERS = 3
 export interface NetworkClient extends Disposable {
   readonly network: Network
   readonly monitor: Monitor
+  /** Keeps the reports of nodes without a group's key out of the monitor's overview. */
+  readonly keyHolders: KeyHolders
   /** The command's own logger. The node's warnings may be demoted. */
   readonly logger: Logger
   readonly setup?: GivenSetup | undefined
@@ -57,7 +60,10 @@ const TAGS: Readonly<Record<Visibility, readonly string[]>> = {
 export async function connectToNetwork(run: Run, part: Visibility): Promise<NetworkClient> {
   const network = await startCliNode(run, part)
   await waitForPeers(network, run)
-  return withMonitor(network, run.logger)
+  const client = withMonitor(network, run.logger)
+  const { collectionSecret, groupSecret } = run.options as Partial<Record<'collectionSecret' | 'groupSecret', string | string[]>>
+  client.keyHolders.expect({ secrets: [collectionSecret].flat(), groupSecrets: [groupSecret].flat() })
+  return client
 }
 
 /** Starts this program's node without waiting for peers. This is the first step of `connectToNetwork`. */
@@ -85,8 +91,9 @@ export async function startCliNode({ options, connect, logger, signal }: Run, wa
 }
 
 export function withMonitor(network: Network, logger: Logger = network.discovery.endpoint.logger): NetworkClient {
-  const monitor = createMonitor(network, { ask: inspect, compare: withRates })
-  return { network, monitor, logger, setup: setups.get(network), [Symbol.dispose]: () => monitor[Symbol.dispose]() }
+  const keyHolders = new KeyHolders(network.discovery.endpoint, logger)
+  const monitor = createMonitor(network, { ask: inspect, compare: withRates, screen: keyHolders })
+  return { network, monitor, keyHolders, logger, setup: setups.get(network), [Symbol.dispose]: () => monitor[Symbol.dispose]() }
 }
 
 /** Polls the members of groups, and the clients, which may be the only nodes that know a collection's settings. A failed member announces no group, so it needs `all`. */

@@ -4,6 +4,7 @@ import { inspect, withRates } from '@mosaik/inspect'
 import { defineMap, MosaikError, type Network } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { expect, it } from 'vitest'
+import { withMonitor } from '../src/connect.ts'
 import { saveCollections } from '../src/data/backup/save.ts'
 import { diagnose } from '../src/monitor/diagnose.ts'
 import { createMonitor, type FetchReport, type MonitorOptions, VISITOR } from '../src/monitor/index.ts'
@@ -58,8 +59,9 @@ it('reads no report of a release before the previous one, so doctor and backup f
   using monitor = createMonitor(me, { ask, compare })
   const nodes = diagnose(await world.run(monitor.refresh()), world.clock.now()).find(({ check }) => check === 'nodes')
   expect(nodes).toMatchObject({ verdict: 'problem', help: expect.stringMatching(/runs Mosaik 0\.13\.0.*upgrade the node/) })
+  using client = withMonitor(me)
   const options = { signal: new AbortController().signal, secrets: [], only: [], exclude: [], onProgress() {}, onCopied() {} }
-  const backup = await world.run(saveCollections({ network: me, monitor }, options))
+  const backup = await world.run(saveCollections({ ...client, monitor }, options))
   expect(backup.missing).toMatchObject([{ title: expect.stringContaining('shop') }])
 })
 

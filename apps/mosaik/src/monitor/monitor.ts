@@ -29,6 +29,14 @@ export interface MonitorOptions {
   readonly ask: FetchReport
   /** Takes two consecutive reports of a node, and returns the later one with rates calculated from their difference. */
   readonly compare: (before: NodeReport, after: NodeReport) => NodeReport
+  readonly screen?: ReportScreen
+}
+
+/** Removes statements from the nodes' reports before they enter the overview. */
+export interface ReportScreen {
+  /** Called with the reports of each poll. */
+  examine(reports: ReadonlyMap<PeerId, NodeReport>, signal: AbortSignal): Promise<void>
+  apply(node: ObservedNode): ObservedNode
 }
 
 export interface RefreshOptions extends WaitOptions {
@@ -74,7 +82,7 @@ interface PollResult {
   readonly drift?: number
 }
 
-export function createMonitor(network: Inspectable, { ask, compare }: MonitorOptions): Monitor {
+export function createMonitor(network: Inspectable, { ask, compare, screen }: MonitorOptions): Monitor {
   const { discovery } = network
   const { clock, networkId, id: me } = discovery.endpoint
   const closed = new AbortController()
@@ -108,7 +116,7 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
         problem,
         awaited: awaitedBy(entry, discovery.catalog.value),
       }
-    })
+    }).map((node) => screen?.apply(node) ?? node)
   const overview = createWatch(buildOverview(networkId, at, observed()))
   const draw = (): Overview => {
     overview.set(buildOverview(networkId, at, observed(), { me, timeline }))
@@ -151,6 +159,7 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
       for (const { peerId } of waiting) found.set(peerId, await find(peerId, measure, signal))
     }
     await Promise.all(Array.from({ length: Math.min(MAX_CONCURRENT_POLLS, asked.length) }, askOn))
+    await screen?.examine(reportsAmong(found), signal)
     findings = found
     keepEventLogs(eventLogs, found)
     timeline = timelineOf([...eventLogs.values()])
@@ -187,6 +196,10 @@ function refuseOldRelease({ node: { mosaik = '' } }: NodeReport): void {
     'ERR_UNSUPPORTED',
     `it runs Mosaik ${mosaik}, and this command needs ${PREVIOUS_RELEASE} or newer; use the command of that node's version, or upgrade the node`,
   )
+}
+
+function reportsAmong(found: ReadonlyMap<PeerId, PollResult>): Map<PeerId, NodeReport> {
+  return new Map(found.entries().flatMap(([peer, { report }]) => (report === undefined ? [] : [[peer, report] as const])))
 }
 
 /**

@@ -90,7 +90,8 @@ async function tryKeys(client: NetworkClient, group: OwnGroup, { groupSecrets = 
   for (const secret of groupSecrets) {
     try {
       await retryEarlyTicket(client, signal, () => firstOf(members, signal, (member) => ask(secret, member)))
-      return { secret }
+      // Any node can admit a key, and so hide that the group of that key is down.
+      if (client.keyHolders.isProved(group.group)) return { secret }
     } catch (error) {
       signal.throwIfAborted()
       if (!isWrongKey(error)) trial = 'unknown'

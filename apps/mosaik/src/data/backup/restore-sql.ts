@@ -84,6 +84,7 @@ export class SqlRestores implements AsyncDisposable {
     if (files.length === 0) return
     const { replace, savedGroups, signal } = this.#options
     const { restoreInto } = await loadRestoring()
+    this.#client.keyHolders.expect(this.#options)
     const overview = await refreshGroups(this.#client, signal, 'all')
     const running = await this.#findRunning(overview)
     for (const file of files) {

@@ -51,6 +51,9 @@ export class RestoreTargets {
       throw refused(
         `its group ${shortId(saved.group)} is not running, and the running one of that name is another group of the file; start the program first, or pass --exclude ${shortId(saved.group)}`,
       )
+    // A group's id follows from its key, so an honest file cannot have the same group without the secret.
+    if (target.group === saved.group && target.definition.hasSecret && !saved.definition.hasSecret)
+      throw refused('the file says that its group has no secret, so it was saved from a node that posed as a replica; use another backup')
     if (!saved.definition.hasSecret || target.definition.hasSecret) return target
     // A database has one secret for all its collections, also for those that had none before they moved in.
     const isMovingOut = name === false && saved.database !== undefined

@@ -35,6 +35,15 @@ interface Access extends Pick<Run, 'signal'> {
 
 /** Opens a standalone collection as `openCollection` does, or a collection of a database as its client. */
 export async function openFound(client: NetworkClient, found: CollectionState, access: Access): Promise<Collection<unknown>> {
+  await using unless = new AsyncDisposableStack()
+  const handle = unless.use(await openReported(client, found, access))
+  // The handle's writes carry the reported options. This check comes last, because a wrong secret or an outage has a clearer error.
+  if (access.secret !== undefined) client.keyHolders.assertProved(found.group)
+  unless.move()
+  return handle
+}
+
+async function openReported(client: NetworkClient, found: CollectionState, access: Access): Promise<Collection<unknown>> {
   const { secret, copy = true, types, signal } = access
   const { database, name = '' } = found
   // A report cuts a long name short. The id then stands for it.

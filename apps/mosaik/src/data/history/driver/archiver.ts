@@ -181,13 +181,17 @@ class Archiver implements AsyncDisposable {
       const overview = await refreshMembers(this.#client, this.#signal, 'all')
       const found = this.#finder.find(overview)
       this.#signal.throwIfAborted()
-      for (const [id, each] of found)
-        this.#groups.getOrInsertComputed(id, () => new FollowedGroup(each, this.#following)).access.update(each)
-      for (const [id, group] of this.#groups.entries().filter(([each]) => !found.has(each))) {
+      const ended = [...this.#groups].filter(([id, group]) => {
+        const now = found.get(id)
+        return now === undefined || !group.continues(now.subject)
+      })
+      for (const [id] of ended) {
         this.#groups.delete(id)
         this.#reported.delete(id)
-        await group[Symbol.asyncDispose]()
       }
+      for (const [id, each] of found)
+        this.#groups.getOrInsertComputed(id, () => new FollowedGroup(each, this.#following)).access.update(each)
+      for (const [, group] of ended) await group[Symbol.asyncDispose]()
       this.#announced = announced
       void this.#opened.refresh(Array.from(this.#groups.values(), ({ access }) => access))
       return overview
@@ -219,7 +223,7 @@ class Archiver implements AsyncDisposable {
       read.flatMap(({ entries }) => entries),
     )
     if (isFirst) await this.#checkPresent()
-    for (const group of all.filter((each) => this.#groups.has(each.access.found.subject.group))) group.onWritten(stamp)
+    for (const group of all.filter((each) => this.#groups.get(each.access.found.subject.group) === each)) group.onWritten(stamp)
     for (const each of read) this.#report(each)
     this.#options.onRound?.(round)
     if (isFirst) await this.#writer.prune(from - this.#options.keep)

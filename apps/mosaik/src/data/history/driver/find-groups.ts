@@ -28,6 +28,8 @@ export interface FoundGroup {
   readonly keys: readonly GroupKey[]
   /** The members that report it, the best source first. */
   readonly members: readonly PeerId[]
+  /** Whether it has a secret, and no node that describes it has proved that it has the key. */
+  readonly isUnproved?: boolean
   /** Why it must not, or cannot, be read now. */
   readonly obstacle?: Error | undefined
 }
@@ -47,6 +49,7 @@ export class GroupFinder {
   readonly #known = new Map<GroupId, Candidate>()
 
   constructor(client: NetworkClient, options: FindOptions) {
+    client.keyHolders.expect(options)
     this.#client = client
     this.#options = { ...options, stale: false, onProgress: () => {} }
   }
@@ -67,15 +70,17 @@ export class GroupFinder {
       ...described.filter((each) => (each.kind === 'database' ? this.#mayHoldSelected(each, overview) : passes(each, this.#options))),
       ...passing(own.filter(isSelectable).filter(({ state }) => state.machine !== 'none')),
     ]
-    for (const { group } of [...described, ...own]) if (isServed(group)) this.#known.delete(group)
-    for (const each of chosen) if (isServed(each.group)) this.#known.set(each.group, subjectOf(each))
+    const isNews = (group: GroupId): boolean => isServed(group) && this.#mayRedescribe(group)
+    for (const { group } of [...described, ...own]) if (isNews(group)) this.#known.delete(group)
+    for (const each of chosen) if (isNews(each.group)) this.#known.set(each.group, subjectOf(each))
 
     const found = new Map<GroupId, FoundGroup>()
     const onDisk = new Set(own.filter(isOnDisk).map(({ group }) => group))
     for (const subject of this.#known.values()) {
       const state = states.get(subject.group)
       const access = { keys: this.#keysOf(subject), members: this.#membersOf(state), obstacle: obstacleOf(state) }
-      found.set(subject.group, { subject, isOnDisk: onDisk.has(subject.group), ...access })
+      const isUnproved = !isKeyPublic(subject) && !this.#client.keyHolders.isProved(subject.group)
+      found.set(subject.group, { subject, isOnDisk: onDisk.has(subject.group), isUnproved, ...access })
     }
     const addMissing = (candidate: Candidate, reason: string): void => {
       const obstacle = new MosaikError('ERR_UNREACHABLE', reason)
@@ -108,6 +113,12 @@ export class GroupFinder {
     ]
   }
 
+  /** While the members of a group with a secret are down, another node could claim that it has none, and then pass for a member. */
+  #mayRedescribe(group: GroupId): boolean {
+    const known = this.#known.get(group)
+    return known === undefined || isKeyPublic(known) || this.#client.keyHolders.isProved(group)
+  }
+
   #candidates(overview: Overview): Candidates {
     const standalone = overview.collections.filter(({ kind, database }) => database === undefined && isSavedKind(kind))
     const undescribed = unreported(overview)
@@ -135,6 +146,11 @@ export class GroupFinder {
     const secrets = definition.hasSecret ? this.#options.secrets.filter((secret) => mayOpen(owner, secret)) : [undefined]
     return secrets.map((secret) => (kind === 'database' ? databaseKeyOf(id, secret) : groupKeyOf(id, secret)))
   }
+}
+
+/** Whether every node can compute a group's key, because it is a database or a collection without a secret. */
+export function isKeyPublic({ definition }: Candidate): boolean {
+  return definition?.hasSecret === false
 }
 
 function collectionsIn({ group }: CollectionState, { collections }: Overview): CollectionState[] {

@@ -9,7 +9,7 @@ import type { GroupRound } from '../wire/rounds.ts'
 import { readDescription } from './base-files.ts'
 import { completeBase, type CopiedBase, copyBase } from './copy-base.ts'
 import type { Place } from './files.ts'
-import type { FoundGroup } from './find-groups.ts'
+import { type FoundGroup, isKeyPublic } from './find-groups.ts'
 import { GroupAccess, type Source } from './group-access.ts'
 import { Track } from './track.ts'
 
@@ -68,6 +68,11 @@ export class FollowedGroup implements AsyncDisposable {
     return this.#tracks.findLast(({ base }) => base !== undefined)?.damage
   }
 
+  /** Whether data that was read under this description belongs to the same history. Any node could have supplied it if the key was public. */
+  continues(subject: Candidate): boolean {
+    return isKeyPublic(subject) === isKeyPublic(this.access.found.subject)
+  }
+
   /** Stops counting a base as saved. A new one then replaces it. */
   giveUp(base: string, problem: string): void {
     const track = this.#tracks.find(({ name, isUsable }) => name === base && isUsable)
@@ -78,6 +83,7 @@ export class FollowedGroup implements AsyncDisposable {
 
   /** Continues the bases of an earlier archiver's last round, if their files are there. */
   async resume({ subject, parts, problem }: GroupRound, stamp: string): Promise<void> {
+    if (!this.continues(subject)) return
     for (const part of parts) {
       const base = await readDescription(this.#following, part.base)
       if ('problem' in base) {
@@ -160,6 +166,8 @@ export class FollowedGroup implements AsyncDisposable {
     const following = this.#following
     try {
       const source = await track.open()
+      if (this.access.found.isUnproved === true)
+        throw new MosaikError('ERR_NOT_SERVED', 'no node that reports it has proved that it has the full key')
       this.#tracks.push(track)
       const copied = await following.inTurn(this.isOnDisk, () => this.#timedCopy(track, source))
       track.base = await completeBase(following, copied, this.access.found.subject.kind === 'database' ? following.selection : undefined)
