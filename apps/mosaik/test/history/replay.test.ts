@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { defineMap, definePriorityQueue, defineSet, defineWorkQueue, groupKey } from '@mosaik/node'
+import { openSql } from '@mosaik/sqlite'
 import { loadRestoring } from '@mosaik/sqlite/internal'
 import { expect, it } from 'vitest'
 import { sqlMachine, temporary } from '../../../../packages/sqlite/test/support.ts'
@@ -43,6 +44,28 @@ it('gives the state of each second, for a database and for SQLite', () =>
     expect(archiver.warnings).toEqual([])
     await archiver.stop()
   }))
+
+it('replays and finds the SQL transactions that share a command', () =>
+  inShop(
+    (network) => ({ sql: openSql(network, { key: groupKey(KEY), shareCommits: true }) }),
+    async (shop) => {
+      const [{ sql }] = shop.pods
+      await sql.execute(TABLE)
+      const archiver = await shop.follow()
+      await archiver.saved()
+      const inserts = [1, 2, 3].map((n) => `INSERT INTO t SELECT ${n} + total(v) FROM t`)
+      const run = async (insert) => {
+        await using tx = await sql.transaction()
+        await tx.execute(insert)
+        await tx.commit()
+      }
+      await Promise.all(inserts.map(run))
+      await archiver.saved()
+      const found = await Array.fromAsync(findWrites(await shop.history(), 'insert into t', -Infinity, Infinity))
+      expect(found.map(({ text, index }) => [text, index])).toEqual(inserts.map((text) => [text, found[0].index]))
+      expect((await shop.stateAt('latest')).column('SELECT v FROM t')).toEqual([1, 3, 7])
+    },
+  ))
 
 it('replays standalone collections, and those with a secret or a capacity', () => {
   const open = ({ collections }) => ({

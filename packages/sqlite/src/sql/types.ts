@@ -6,6 +6,11 @@ export interface SqlOptions extends JoinOptions {
   copy?: boolean
   /** The type of an INTEGER in a result. Default `number`, with which one beyond 2⁵³ throws a `RangeError`. */
   intMode?: 'number' | 'bigint' | 'string'
+  /**
+   * Whether this client's waiting transactions run back to back and are stored together. Default false. A transaction can then read
+   * rows that are not stored yet, so act on what it has read only after it has ended. No effect without a copy, or below level 7.
+   */
+  shareCommits?: boolean
 }
 
 /** A value in a result. */
@@ -42,7 +47,7 @@ export interface SqlResultSet {
 }
 
 /** A serializable transaction. All other writers wait for it, and roll it back (`SQLITE_BUSY`) once it has been idle for 6 s. */
-export interface SqlTransaction extends Disposable {
+export interface SqlTransaction extends Disposable, AsyncDisposable {
   readonly closed: boolean
   /** Runs one statement. An error of SQL undoes only that statement. An error of the group, or `SQLITE_BUSY`, also fails all later calls. */
   execute(statement: SqlStatement, args?: SqlArguments): Promise<SqlResultSet>
@@ -52,9 +57,12 @@ export interface SqlTransaction extends Disposable {
   executeMultiple(script: string): Promise<void>
   /** Checks the deferred keys, and stores the writes. The transaction is closed even if that fails. */
   commit(): Promise<void>
-  /** The same as `close`. */
+  /**
+   * Like `close`, and the same as `await using`. With `shareCommits`, it waits until the rows that the transaction has read are stored,
+   * and rejects with `SQLITE_BUSY` if they may not be.
+   */
   rollback(): Promise<void>
-  /** Discards the writes, unless `commit` has been called. Idempotent. */
+  /** Discards the writes, unless `commit` has been called. Idempotent. It logs an error where `rollback` would reject. */
   close(): void
 }
 

@@ -12,11 +12,13 @@ import { MemoryGroup } from './memory-group.ts'
  *
  * An idle one keeps no process alive, and need not be closed. Disposing of it frees its memory.
  */
-export function openTestSql(options: Pick<SqlOptions, 'intMode'> = {}): SqlClient {
-  for (const name of Object.keys(check.options('options', options))) check.oneOf('an option of openTestSql', name, ['intMode'])
+export function openTestSql(options: Pick<SqlOptions, 'intMode' | 'shareCommits'> = {}): SqlClient {
+  for (const name of Object.keys(check.options('options', options)))
+    check.oneOf('an option of openTestSql', name, ['intMode', 'shareCommits'])
   const intMode = checkedIntMode(options.intMode)
+  const shareCommits = check.boolean('shareCommits', options.shareCommits, { default: false })
   const node = { id: 'test', clock: systemClock, prng: systemPrng, logger: silentLogger }
-  return new SqlHandle(noGroup, new SqlCalls(new MemoryGroup(systemClock), node, intMode, true))
+  return new SqlHandle(noGroup, new SqlCalls(new MemoryGroup(systemClock), node, intMode, true), { shareCommits })
 }
 
 function noGroup(): never {

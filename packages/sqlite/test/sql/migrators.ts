@@ -3,10 +3,11 @@ import { hash } from 'node:crypto'
 import { globSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Client } from '@libsql/client'
+import { LibsqlDialect } from '@libsql/kysely-libsql'
 import { createNetwork, defineLocks, groupKey, type Network } from '@mosaik/node'
 import { getTableName, is, Table } from 'drizzle-orm'
 import { drizzle } from 'drizzle-orm/libsql'
-import type { Kysely } from 'kysely'
+import { Kysely, SqliteAdapter } from 'kysely'
 import type { Migrator } from 'kysely/migration'
 import { openSql, type SqlClient } from '../../src/index.ts'
 import { openTestSql } from '../../src/testing/index.ts'
@@ -17,6 +18,17 @@ export async function migrateWithKysely(network: Network, migrator: Migrator): P
   await using _lock = await network.database('app').writer(defineLocks('locks')).acquire('migrations')
   const { error } = await migrator.migrateToLatest()
   if (error !== undefined) throw error as Error
+}
+
+export function concurrentKysely<Tables>(client: Client): Kysely<Tables> {
+  class ConcurrentAdapter extends SqliteAdapter {
+    override get supportsMultipleConnections() {
+      return true
+    }
+  }
+  const dialect = new LibsqlDialect({ client })
+  dialect.createAdapter = () => new ConcurrentAdapter()
+  return new Kysely({ dialect })
 }
 
 export async function migrateFromPrismaFiles(client: SqlClient, folder: string): Promise<void> {

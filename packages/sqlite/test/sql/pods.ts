@@ -20,19 +20,22 @@ export const codeOf = (call: Promise<unknown>) =>
     (error: Error & { code?: string }) => error.code ?? error.name,
   )
 
-function podsOf(seed: number, options: Partial<SqlOptions>) {
+/** The options of all pods, or a function that returns those of the pod with this name. */
+type PodOptions = Partial<SqlOptions> | ((name?: string) => Partial<SqlOptions>)
+
+function podsOf(seed: number, options: PodOptions) {
   const world = simWorld({ seed, traceLines: 0, latency: 1 })
   const logged: string[] = []
   const addresses: string[] = []
   const note = (...words: unknown[]) => logged.push(format(...words))
-  const open = (network: Network) => openSql(network, { key, ...options })
+  const open = (network: Network, name?: string) => openSql(network, { key, ...(typeof options === 'function' ? options(name) : options) })
   async function add(name: string, node: SimNodeOptions = { client: true }): Promise<Pod> {
     const storage = (id: string) => fileLog(`/data/${id}`, { disk: world.disk(name).mount() })
     const logger = { debug() {}, info() {}, warn: note, error: note }
     const own = { label: name, logger, bootstrap: addresses.slice(0, 3), secretKey: secretKey(`identity of ${name}`) }
     const network = await world.node('shop', { ...own, ...node, groups: { storage, ...node.groups } })
     addresses.push(network.local.addresses[0] as string)
-    return { name, network, sql: open(network) }
+    return { name, network, sql: open(network, name) }
   }
   /** Starts members, and then the client x. */
   async function start(replicas = 3, groups: SimNodeOptions['groups'] = {}): Promise<Pod[]> {
@@ -48,14 +51,14 @@ function podsOf(seed: number, options: Partial<SqlOptions>) {
   }
   async function restart(pod: Pod): Promise<void> {
     pod.network = await world.restart(pod.network)
-    pod.sql = open(pod.network)
+    pod.sql = open(pod.network, pod.name)
   }
   return { world, logged, add, start, open, kill, restart, wait: (ms: number) => sleep(world.clock, ms) }
 }
 
 export async function withPods(
   work: (pods: ReturnType<typeof podsOf>) => Promise<void>,
-  options: Partial<SqlOptions> = {},
+  options: PodOptions = {},
   seed = 1,
 ): Promise<void> {
   const pods = podsOf(seed, options)

@@ -42,6 +42,7 @@ const trial = { writer, statements, after: '', earlier: [] }
 const QUERIES: Record<SqlQuery['type'], object> = {
   ...{ read: { statements }, compile: { statements }, rehearse: { statements }, try: trial, describe: trial },
   ...{ probe: { command: write }, examine: { command: write }, wait: { writer }, stalled: { writer }, places: { peer: '' } },
+  follow: { ...trial, base: '', before: [] },
 }
 
 it('has a sample of each kind of request, action and query', () => {

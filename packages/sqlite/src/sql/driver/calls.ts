@@ -9,8 +9,8 @@ import { MAX_PLACES } from '../logic/writers.ts'
 import { checkRoomForRows } from './result-room.ts'
 import { type GivenStatement, isRead, isSavepointStep, parseInputs, type Place } from './statements.ts'
 import type { SqlMode } from '../types.ts'
-import { type Outcome, POLL_MS, type SqlAnswers, type SqlCommand, type SqlQuery, type SqlReply } from '../wire/messages.ts'
-import type { Statement, WriteCommand, Writer } from '../wire/messages.ts'
+import { type Outcome, POLL_MS, type SqlAnswers, type SqlCommand, type SqlQuery, type SqlReply, storedCount } from '../wire/messages.ts'
+import type { Statement, TransactionWrites, WriteCommand, Writer } from '../wire/messages.ts'
 import { convertAnswer, encodeCommand, encodeQuery } from '../wire/tuples.ts'
 
 const SQL_MODES = ['write', 'read', 'deferred'] as const
@@ -21,6 +21,8 @@ type AskOptions = { readonly consistency: 'weak' } | WaitOptions
 export interface SqlGroup {
   /** True if the group refuses all writes of this client. */
   readonly isReader?: boolean
+  /** The level of the state that this node has. */
+  readonly level?: number
   execute(command: unknown): Promise<{ readonly reply: unknown }>
   query(query: unknown, options?: AskOptions): Promise<{ readonly result: unknown; readonly index: number }>
   close(): Promise<void>
@@ -93,19 +95,18 @@ export class SqlCalls {
     return this.group.execute(encodeCommand(command)).then(
       (sent) => {
         const reply = convertAnswer('decode', sent.reply) as SqlReply
-        if (typeof reply !== 'string' && reply.failure === undefined) this.#announce(command, 'stored')
+        if (typeof reply !== 'string') this.#announce(transactionsOf(command).slice(0, storedCount(reply)), 'stored')
         return reply
       },
       (error: Error) => {
-        if (MosaikError.is(error, 'ERR_UNKNOWN')) this.#announce(command, 'unknown')
+        if (MosaikError.is(error, 'ERR_UNKNOWN')) this.#announce(transactionsOf(command), 'unknown')
         return throwAsSql(error, command)
       },
     )
   }
 
-  #announce(command: SqlCommand, outcome: 'stored' | 'unknown'): void {
-    if (command.type !== 'write' && command.type !== 'commit') return
-    for (const listener of this.writeListeners) listener(command.statements, outcome)
+  #announce(transactions: TransactionWrites, outcome: 'stored' | 'unknown'): void {
+    for (const listener of this.writeListeners) for (const statements of transactions) listener(statements, outcome)
   }
 
   /** Sends a command on which no outcome depends. `onEnd` learns whether it was lost for lack of a leader. */
@@ -115,11 +116,13 @@ export class SqlCalls {
       this.endpoint.logger.debug("the SQL command '%s' has failed: %s", command.type, error.message)
       return MosaikError.is(error, 'ERR_OFFLINE') || MosaikError.is(error, 'ERR_UNKNOWN')
     }
-    const told = this.group
-      .execute(encodeCommand(command))
-      .then(() => false, onFailure)
-      .then(onEnd)
-      .finally(() => this.#told.delete(told))
+    const sent = this.group.execute(encodeCommand(command))
+    this.track(sent.then(() => false, onFailure).then(onEnd))
+  }
+
+  /** Makes `told` wait for a command, whose promise must not reject. */
+  track(ended: Promise<unknown>): void {
+    const told = ended.finally(() => this.#told.delete(told))
     this.#told.add(told)
   }
 
@@ -140,7 +143,7 @@ export class SqlCalls {
     this.endpoint.clock.after(POLL_MS, () => this.tell({ type: 'leave', writer: first }, onEnd))
   }
 
-  /** Resolves when the commands of `tell` have ended. */
+  /** Resolves when the commands of `tell` and `track` have ended. */
   told(): Promise<unknown> {
     return Promise.all(this.#told)
   }
@@ -151,7 +154,7 @@ export class SqlCalls {
 
   /** Like `ask`, with the log index that the member had applied when it took the query. */
   async askAt<Query extends SqlQuery>(query: Query, options?: AskOptions): Promise<{ answer: SqlAnswers[Query['type']]; index: number }> {
-    const round = query.type === 'read' || query.type === 'try' ? this.basis.onCall() : undefined
+    const round = query.type === 'read' || query.type === 'try' || query.type === 'follow' ? this.basis.onCall() : undefined
     const { result, index } = await this.group.query(encodeQuery(query), options).catch(throwAsSql)
     const answer = convertAnswer('decode', await result) as SqlAnswers[Query['type']]
     if (round !== undefined && typeof answer !== 'string') {
@@ -167,6 +170,11 @@ export class SqlCalls {
     for (let i = 0; i < words; i++) bytes.writeUInt32BE(this.endpoint.prng.uint32(), 4 * i)
     return bytes.toString('base64url')
   }
+}
+
+function transactionsOf(command: SqlCommand): TransactionWrites {
+  if (command.type === 'commits') return command.transactions
+  return command.type === 'write' || command.type === 'commit' ? [command.statements] : []
 }
 
 /** A dump can be too large although its text is not. */

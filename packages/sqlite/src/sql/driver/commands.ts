@@ -9,7 +9,7 @@ import { isLarge } from '../logic/reply-size.ts'
 import { isUntried } from '../logic/untried-writes.ts'
 import { fingerprintOf } from './statements.ts'
 import type { Writers } from '../logic/writers.ts'
-import type { Outcome, RestoreCommand, SqlCommand, SqlReply, Statement, WriteCommand } from '../wire/messages.ts'
+import type { CommitsCommand, Outcome, RestoreCommand, SqlCommand, SqlReply, Statement, WriteCommand } from '../wire/messages.ts'
 import { runMigration } from './migration.ts'
 import { runEach, runOne } from './run.ts'
 import { isKeyStep } from './translation.ts'
@@ -39,11 +39,26 @@ export function applyCommand(state: SqlState, command: Exclude<SqlCommand, Resto
       return 'done'
     case 'commit':
       return writers.isLockedBy(writer) ? applyWrite(state, command, context) : 'lost'
+    case 'commits':
+      return writers.isLockedBy(writer) ? applyCommits(state, command, context) : 'lost'
     case 'write':
     case 'script':
     case 'migrate':
       return writers.isLocked ? writers.join(writer, false) : applyWrite(state, command, context)
   }
+}
+
+/** Runs each transaction as a `commit` of its own. Those after a failed one have read its writes, so they do not run. */
+function applyCommits(state: SqlState, { writer, transactions, heir }: CommitsCommand, context: ApplyContext): SqlReply {
+  state.connection.endTrial()
+  state.writers.leave(writer)
+  if (heir !== null) state.writers.putFirst(heir)
+  for (const [stored, statements] of transactions.entries()) {
+    const reply = applyWrite(state, { type: 'commit', writer, statements }, context)
+    if (typeof reply === 'string') return reply
+    if (reply.failure !== undefined) return { ...reply, stored }
+  }
+  return { results: [] }
 }
 
 function applyWrite({ connection, writers }: SqlState, command: WriteCommand, context: ApplyContext): SqlReply {

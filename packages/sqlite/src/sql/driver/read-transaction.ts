@@ -94,6 +94,10 @@ export class ReadTransaction implements SqlTransaction {
     this.close()
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.rollback()
+  }
+
   #end(): void {
     this.#isClosed = true
     this.#onClosed()

@@ -7,10 +7,10 @@ import { freeBytesOfMajority, maxGrowth } from './rehearsal.ts'
 
 /** Gives a transaction's trial the limit on growth that a rehearsal has. Triggers count only rows, and not what an index or a copy takes. */
 export class TrialGrowth {
+  readonly pagesBefore: number
   readonly #connection: GuardedConnection
   /** The transaction's `begin` and its beats keep this limit recent. */
   readonly #terms: CommandTerms
-  readonly #pagesBefore: number
   #isChecked = false
   #canSplit = true
 
@@ -18,7 +18,7 @@ export class TrialGrowth {
   constructor(connection: GuardedConnection, terms: CommandTerms) {
     this.#connection = connection
     this.#terms = terms
-    this.#pagesBefore = connection.pageCount
+    this.pagesBefore = connection.pageCount
   }
 
   /** Notes a write. From the first one that a batch would rehearse, `check` measures the file. */
@@ -31,9 +31,9 @@ export class TrialGrowth {
   check(): void {
     if (!this.#isChecked) return
     const { pageCount } = this.#connection
-    if (pageCount <= this.#pagesBefore) return
+    if (pageCount <= this.pagesBefore) return
     const { fileBytes, freeBytes } = this.#connection.room
-    const growth = (fileBytes / pageCount) * (pageCount - this.#pagesBefore)
+    const growth = (fileBytes / pageCount) * (pageCount - this.pagesBefore)
     if (growth > maxGrowth(freeBytesOfMajority(this.#terms, freeBytes))) throw tooMuchGrowth(growth, this.#canSplit)
   }
 }

@@ -1,7 +1,7 @@
 /** What the client adds to the error of a statement. No reply has these texts, so they may change in any release. */
 import { withReason } from '@mosaik/core/internal'
 import { masked, scriptStepOf } from '../../logic/sql-text.ts'
-import type { Outcome, Statement } from '../wire/messages.ts'
+import type { Outcome, SqlFailure, Statement } from '../wire/messages.ts'
 import { SqlError } from './errors.ts'
 
 export type CallKind = 'batch' | 'script' | 'migration'
@@ -50,8 +50,13 @@ export function positionNote(sql: string, index: number, count: number): string 
 
 /** Throws the failure of a call, if it has one. */
 export function throwIfFailed({ failure }: Outcome, statements: readonly Statement[], call: CallKind): void {
-  if (failure === undefined) return
-  const { code, message, statement } = failure
+  if (failure !== undefined) throw errorOf(failure, statements, call)
+}
+
+/** Returns the error of a failure that has ended a transaction. Its position would mean nothing to the caller. */
+export const commitError = (failure: SqlFailure): SqlError => errorOf({ ...failure, statement: null }, [], 'batch')
+
+function errorOf({ code, message, statement }: SqlFailure, statements: readonly Statement[], call: CallKind): SqlError {
   const sql = statements[statement ?? -1]?.sql
   const { reason, problem = message } = readFailure(message, sql ?? '', call)
   const note = sql === undefined ? '' : positionNote(sql, statement as number, statements.length)
@@ -60,7 +65,7 @@ export function throwIfFailed({ failure }: Outcome, statements: readonly Stateme
   const text = advice === undefined ? message + note : `${message}${note}. ${advice}`
   const error = isImport ? importError(code, text, statement) : new SqlError(code, text, statement)
   if (!isImport && reason !== undefined) explained.set(error, { reason, problem: problem + note })
-  throw withReason(error, SQLITE_TEXTS.find(({ words }) => message.includes(words))?.reason)
+  return withReason(error, SQLITE_TEXTS.find(({ words }) => message.includes(words))?.reason)
 }
 
 /** Returns an error of a call that an import of the file would avoid. */

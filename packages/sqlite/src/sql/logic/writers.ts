@@ -62,6 +62,14 @@ export class Writers {
     if (this.#places.size > 0) this.#places.delete(writerKey(writer))
   }
 
+  /** Puts a transaction ahead of all others, in the place that the head has just left. */
+  putFirst(writer: Writer): void {
+    const others = [...this.#places]
+    this.#places.clear()
+    this.join(writer, true)
+    for (const [key, place] of others) this.#places.getOrInsert(key, place)
+  }
+
   /** Removes all places of the writer's client, unless the writer has sent another beat or left. */
   evict(writer: Writer, beats: number, index: number): void {
     if (this.#places.get(writerKey(writer))?.beats !== beats) return

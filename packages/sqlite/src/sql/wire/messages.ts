@@ -40,6 +40,8 @@ export interface Outcome {
   readonly failure?: SqlFailure
   /** Log index at which a migration has run. */
   readonly migratedAt?: number
+  /** Number of transactions that a failed `commits` has stored. The `failure` is that of the next one. */
+  readonly stored?: number
 }
 
 /** A message of one of these types, with its further fields. */
@@ -53,9 +55,14 @@ export type RestoreCommand =
   | Message<'stage', { writer: Writer; number: number; bytes: Uint8Array }>
   | Message<'discard', { writer: Writer }>
   | Message<'load', { writer: Writer; hash: string; mayReplace: boolean }>
+/** The writes of several transactions, in their order. */
+export type TransactionWrites = readonly (readonly Statement[])[]
+/** Stores the transactions of a shared turn, from level 7 on. The `heir` then heads the queue in place of the `writer`. */
+export type CommitsCommand = Message<'commits', { writer: Writer; transactions: TransactionWrites; heir: Writer | null }>
 export type SqlCommand =
   | WriteCommand
   | RestoreCommand
+  | CommitsCommand
   | Message<'begin' | 'leave', { writer: Writer }>
   | Message<'beat', { writer: Writer; hasWorked: boolean }>
   | Message<'evict', { writer: Writer; beats: number }>
@@ -64,13 +71,14 @@ export type CommandOf = (writer: Writer) => SqlCommand
 export type SqlReply = Outcome | 'done' | 'queued' | 'crowded' | 'lost' | 'large' | 'untried' | 'early' | 'busy'
 
 /** `after` is the seed of the transaction's last write. `earlier` has all its writes, unless the member may still have them. */
-export type TrialQuery = Message<
-  'try' | 'describe',
-  { writer: Writer; statements: readonly Statement[]; after: string; earlier: readonly Statement[] | null }
->
+export type TrialStep = { readonly statements: readonly Statement[]; readonly after: string; readonly earlier: readonly Statement[] | null }
+export type TrialQuery = Message<'try' | 'describe', TrialStep & { writer: Writer }>
+/** A `try` in a shared turn. `base` is the seed of the last write of the turn's finished transactions, and `before` may have those. */
+export type FollowQuery = Message<'follow', TrialStep & { writer: Writer; base: string; before: TransactionWrites | null }>
 export type ProbeQuery = Message<'probe' | 'examine', { command: WriteCommand }>
 export type SqlQuery =
   | TrialQuery
+  | FollowQuery
   | Message<'read' | 'compile' | 'rehearse', { statements: readonly Statement[] }>
   | ProbeQuery
   | Message<'wait' | 'stalled', { writer: Writer }>
@@ -84,6 +92,8 @@ export type Finding = Exclude<Rehearsed, 'passed'> & { readonly isShared: boolea
 
 export interface SqlAnswers {
   try: Outcome | 'lost' | 'resend'
+  /** `blocked` asks the client to store the finished transactions first. */
+  follow: Outcome | 'lost' | 'resend' | 'blocked'
   read: Outcome | 'resend'
   /** The results have only columns. `describe` compiles within a trial, and `compile` outside. */
   describe: Outcome | 'lost' | 'resend'
@@ -101,6 +111,11 @@ export interface SqlAnswers {
 
 export function isRestoreCommand(command: SqlCommand): command is RestoreCommand {
   return command.type === 'stage' || command.type === 'discard' || command.type === 'load'
+}
+
+/** Returns how many of a command's transactions were stored before one failed, or Infinity if none has failed. */
+export function storedCount({ failure, stored = 0 }: Outcome): number {
+  return failure === undefined ? Infinity : stored
 }
 
 export function malformed(what: 'command' | 'query'): Error {

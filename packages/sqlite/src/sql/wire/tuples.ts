@@ -65,10 +65,13 @@ const SQL = plain((value) => typeof value === 'string' && !value.includes('\0'))
 const WRITER = tupleOf({ client: NAME, number: COUNT })
 const STATEMENT = tupleOf({ sql: SQL, args: plain(areParameters), now: plain(Number.isSafeInteger), seed: NAME })
 const WRITE = { writer: WRITER, statements: listOf(STATEMENT) }
+const TRANSACTIONS = listOf(listOf(STATEMENT))
+const TRIAL = { ...WRITE, after: NAME, earlier: orNull(listOf(STATEMENT)) }
 const PROBED = { 'write script': WRITE, migrate: { ...WRITE, since: orNull(COUNT) } }
 const COMMAND = oneOf({
   ...PROBED,
   commit: WRITE,
+  commits: { writer: WRITER, transactions: TRANSACTIONS, heir: orNull(WRITER) },
   'begin leave discard': { writer: WRITER },
   beat: { writer: WRITER, hasWorked: FLAG },
   stage: { writer: WRITER, number: COUNT, bytes: plain((value) => value instanceof Uint8Array) },
@@ -76,7 +79,8 @@ const COMMAND = oneOf({
   evict: { writer: WRITER, beats: COUNT },
 })
 const QUERY = oneOf({
-  'try describe': { ...WRITE, after: NAME, earlier: orNull(listOf(STATEMENT)) },
+  'try describe': TRIAL,
+  follow: { ...TRIAL, base: NAME, before: orNull(TRANSACTIONS) },
   'read compile rehearse': { statements: listOf(STATEMENT) },
   'wait stalled': { writer: WRITER },
   'probe examine': { command: oneOf(PROBED) },

@@ -73,6 +73,7 @@ const PLAIN = cbor()
 function statementsIn(payload: Uint8Array): string[] {
   const command = decodeCommand(PLAIN.decode(payload))
   if (command instanceof Error) return []
+  if (command.type === 'commits') return command.transactions.flat().map(({ sql }) => oneLine(sql))
   if ('statements' in command) return command.statements.map(({ sql }) => oneLine(sql))
   return command.type === 'load' ? ['restore'] : []
 }
