@@ -14,9 +14,15 @@ const ROWS = [
   ['SQL inserts', 'the same, one call at a time', 'PostgreSQL', 'inserts of 1 kB, one caller ÷ PostgreSQL'],
   [
     'SQL transactions',
-    'five statements, serializable',
+    'five statements, serializable, by default',
     'PostgreSQL, read committed',
     'transactions of five statements, 64 callers ÷ PostgreSQL',
+  ],
+  [
+    'SQL transactions',
+    'the same, with the option `shareCommits`',
+    'PostgreSQL, read committed',
+    'transactions of five statements, 64 callers, with `shareCommits` ÷ PostgreSQL',
   ],
 ]
 

@@ -59,10 +59,11 @@ function workloadsOn(db: LibSQLDatabase, { model, accounts }: typeof TABLES): Wo
   }
 }
 
-/** Runs one of three application processes. It is a member of both of Mosaik's databases, and a client of PostgreSQL. */
+/** Runs one of three application processes. It is a member of each of Mosaik's databases, and a client of PostgreSQL. */
 export async function run({ dataDir, bootstrap, postgres, connections }: DrizzleOptions): Promise<void> {
   const network = await createNetwork('bench', { listen: LISTEN, discovery: { bootstrap }, dataDir, replicas: 3 })
   const client = openSql(network, { key: groupKey('drizzle') })
+  const sharing = openSql(network, { key: groupKey('sharing'), name: 'sharing', shareCommits: true })
   const machine = sqliteMachine({
     name: 'bench',
     setup: (db) => db.exec(SCHEMA),
@@ -75,6 +76,7 @@ export async function run({ dataDir, bootstrap, postgres, connections }: Drizzle
   const pool = postgres === undefined ? undefined : new Pool({ connectionString: postgres, max: connections, idleTimeoutMillis: 0 })
   const systems: Readonly<Record<string, Workloads | undefined>> = {
     ours: workloadsOn(drizzle(client), TABLES),
+    sharing: workloadsOn(drizzle(sharing), TABLES),
     // The two dialects have the same methods, but no common type.
     postgres: pool && workloadsOn(onPostgres(pool) as never, POSTGRES_TABLES as never),
     bare: { insert: () => client.execute(INSERT, [randomUUID(), VALUE]) },
@@ -82,7 +84,7 @@ export async function run({ dataDir, bootstrap, postgres, connections }: Drizzle
   }
   tell({ type: 'listening', addresses: network.local.addresses })
   await network.ready()
-  if (bootstrap.length === 0) await Promise.all([client.executeMultiple(SCHEMA), pool?.query(SCHEMA)])
+  if (bootstrap.length === 0) await Promise.all([client.executeMultiple(SCHEMA), sharing.executeMultiple(SCHEMA), pool?.query(SCHEMA)])
   let chosen: Workloads[string]
   serveLoads({ write: () => chosen() })
   for (;;) {

@@ -41,6 +41,13 @@ const calls: Section = {
         unit: '/s',
       })),
     ),
+    {
+      name: 'transactions of five statements, 64 callers, with `shareCommits` ÷ PostgreSQL',
+      ours: 'sharing transaction 64',
+      peer: 'postgres transaction 64',
+      unit: '/s',
+      goal: 1.1,
+    },
     { name: 'inserts, 64 callers ÷ `sqliteMachine`', ours: 'ours insert 64', peer: 'machine insert 64', unit: '/s', goal: 0.5 },
     { name: 'inserts without Drizzle, 64 callers ÷ `sqliteMachine`', ours: 'bare insert 64', peer: 'machine insert 64', unit: '/s' },
   ],
