@@ -35,6 +35,7 @@ export const COMMANDS: readonly Command[] = [
   ...[
     'git clone <URL of this repository> ../mosaik',
     'node ../mosaik/tools/install.ts streams',
+    'node ../mosaik/tools/install.ts --with=pnpm runtime streams',
     'for archive in ./release/*.tgz; do npm publish "$archive" --registry=<URL of your registry>; done',
     'npm install @mosaik/streams @mosaik/discovery @mosaik/libp2p',
     'npx esbuild main.ts --bundle --platform=node --outfile=main.cjs',
@@ -149,6 +150,7 @@ export const COMMANDS: readonly Command[] = [
     command: `kubectl ${verb}`,
     elsewhere: 'it needs a cluster; the tests of the SQLite tutorial take these steps with processes',
   })),
+  { command: 'node pod.ts', elsewhere: 'examples/owners.process.test.ts' },
   { command: 'node one-task.ts', folder: 'recipes', times: 3, prints: / is ready$/m },
   { command: 'node worker.ts', folder: 'tutorials/queue', times: 2, prints: / does \w+/ },
   { command: "node add.ts sweep cook 'wash up'", folder: 'tutorials/queue', ends: true },
