@@ -6,6 +6,7 @@ import { execSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { parseArgs } from 'node:util'
 
 interface Manifest {
   readonly name?: string
@@ -16,6 +17,8 @@ interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>
   readonly devDependencies?: Readonly<Record<string, string>>
   readonly optionalDependencies?: Readonly<Record<string, string>>
+  readonly peerDependencies?: Readonly<Record<string, string>>
+  readonly peerDependenciesMeta?: Readonly<Record<string, object>>
 }
 
 const SCOPE = '@mosaik/'
@@ -24,13 +27,16 @@ const PROJECT = process.cwd()
 const PNPM = 'npm exec --yes --package=pnpm@12 -- pnpm'
 /** The directory in the clone that pnpm packs into. */
 const PACKED = 'node_modules/.archives'
-const OTHER_MANAGERS = {
-  'pnpm-lock.yaml': 'pnpm',
-  'pnpm-workspace.yaml': 'pnpm',
-  'yarn.lock': 'yarn',
-  'bun.lock': 'bun',
-  'bun.lockb': 'bun',
-}
+/** The directory in the clone that has the archives for the project. */
+const REPACKED = `${PACKED}/repacked`
+/** The supported package managers, each with its command that adds packages, and the files that show that a project uses it. */
+const MANAGERS = [
+  { name: 'npm', add: 'npm install', files: ['package-lock.json'] },
+  { name: 'pnpm', add: 'pnpm add --ignore-workspace-root-check', files: ['pnpm-lock.yaml', 'pnpm-workspace.yaml'] },
+  { name: 'yarn', add: 'yarn add', files: ['yarn.lock'] },
+  { name: 'bun', add: 'bun add', files: ['bun.lock', 'bun.lockb'] },
+] as const
+type Manager = (typeof MANAGERS)[number]
 
 /** The manifests of the public packages, by their names without the scope. */
 const LAYERS: ReadonlyMap<string, Manifest> = new Map(
@@ -41,18 +47,21 @@ const LAYERS: ReadonlyMap<string, Manifest> = new Map(
     .map((about) => [layerOf(about.name ?? ''), about]),
 )
 const CHOICE = `choose from ${[...LAYERS.keys()].join(', ')}`
+const USAGE = `Usage: node install.ts [--with=${MANAGERS.map(({ name }) => name).join('|')}] [layer...]
+Installs layers into the current project, and updates those that it has; ${CHOICE}.
+--with names the package manager. The default is the one that the project uses, or else npm.`
 
 try {
-  const words = process.argv.slice(2)
-  if (words.includes('--help') || words.includes('-h'))
-    console.log(`Usage: node install.ts [layer...]\nInstalls layers into the current project, and updates those that it has; ${CHOICE}`)
-  else install(words)
+  const options = { with: { type: 'string' }, help: { type: 'boolean', short: 'h' } } as const
+  const { values, positionals } = parseArgs({ options, allowPositionals: true })
+  if (values.help === true) console.log(USAGE)
+  else install(positionals, values.with)
 } catch (error) {
   console.error(`mosaik: ${error instanceof Error ? error.message : String(error)}`)
   process.exitCode = 1
 }
 
-function install(words: readonly string[]): void {
+function install(words: readonly string[], managerName: string | undefined): void {
   const oldest = Number(manifestIn(CLONE).engines?.node.replace('>=', ''))
   if (Number.parseInt(process.versions.node) < oldest) throw new Error(`this is Node ${process.version}; use Node ${oldest} or newer`)
   const unknown = words.find((word) => !LAYERS.has(layerOf(word)))
@@ -62,12 +71,15 @@ function install(words: readonly string[]): void {
   const before = installedArchives()
   const layers = withLowerLayers([...words.map(layerOf), ...before.keys()])
   if (layers.length === 0) throw new Error(`no layer is named, and ${PROJECT} has none to update; ${CHOICE}`)
+  const manager = managerNamed(managerName ?? managerOfProject())
+  checkInstalled(manager)
 
   build(layers)
-  if (!existsSync('package.json')) writeFileSync('package.json', `${JSON.stringify({ private: true, type: 'module' }, undefined, 2)}\n`)
+  repack(layers)
+  if (!existsSync('package.json')) createProject(manager)
   const archives = layers.map(copyArchive)
   try {
-    run(PROJECT, `npm install ${archives.map((path) => `./${path}`).join(' ')}`)
+    run(PROJECT, `${manager.add} ${layers.map((layer, i) => `${SCOPE}${layer}@file:./${archives[i]}`).join(' ')}`)
   } finally {
     const used = new Set(installedArchives().values())
     for (const path of [...before.values(), ...archives]) if (!used.has(path) && path.startsWith('vendor/')) rmSync(path, { force: true })
@@ -76,30 +88,45 @@ function install(words: readonly string[]): void {
   console.log('Commit the directory vendor, because package.json refers to its archives. You can delete the clone.')
 }
 
-/** Throws unless the current directory is an npm project, or is empty. */
+/** Throws unless the current directory is a project, or is empty. */
 function checkProject(): void {
   if (existsSync('tools/install.ts') && existsSync('package.json') && manifestIn(PROJECT).name === 'mosaik')
     throw new Error(`${PROJECT} is the clone; run this command in your project's directory`)
-  // Without a package.json, npm would install into a project further up.
+  // Without a package.json, a package manager would install into a project further up.
   if (!existsSync('package.json') && readdirSync('.').some((name) => !name.startsWith('.')))
     throw new Error(`${PROJECT} has no package.json; run this command in your project's directory, or run "npm init --yes" first`)
-  for (let directory = PROJECT; !existsSync(join(directory, 'package-lock.json')); directory = dirname(directory)) {
-    const [file, manager] = managerIn(directory)
-    if (manager !== 'npm')
-      throw new Error(
-        `${join(directory, file)} shows that this project uses ${manager}, which would look for the lower layers in a registry; ` +
-          `use the archive of the package mosaik or your own registry, as ${join(CLONE, 'docs/installing.md')} describes. ` +
-          'If the project uses npm, run "npm install" first',
-      )
-    if (directory === dirname(directory)) return
+}
+
+/** Returns the name of the package manager that the project uses, or the workspace around it. The default is npm. */
+function managerOfProject(): string {
+  for (let directory = PROJECT; ; directory = dirname(directory)) {
+    const declared = existsSync(join(directory, 'package.json')) ? manifestIn(directory).packageManager?.split('@')[0] : undefined
+    const found = declared ?? MANAGERS.find(({ files }) => files.some((file) => existsSync(join(directory, file))))?.name
+    if (found !== undefined) return found
+    if (directory === dirname(directory)) return 'npm'
   }
 }
 
-/** Returns the package manager of a directory, and the file that shows it. */
-function managerIn(directory: string): readonly [file: string, manager: string] {
-  const found = Object.entries(OTHER_MANAGERS).find(([file]) => existsSync(join(directory, file)))
-  const declared = existsSync(join(directory, 'package.json')) ? manifestIn(directory).packageManager : undefined
-  return found ?? ['package.json', declared?.split('@')[0] ?? 'npm']
+function managerNamed(name: string): Manager {
+  const manager = MANAGERS.find((each) => each.name === name)
+  if (manager !== undefined) return manager
+  const choice = MANAGERS.map((each) => `--with=${each.name}`).join(', ')
+  throw new Error(`${JSON.stringify(name)} is not a supported package manager; pass one of ${choice}`)
+}
+
+/** Throws unless the package manager runs, so that a missing one is noticed before the build. */
+function checkInstalled({ name }: Manager): void {
+  try {
+    execSync(`${name} --version`, { stdio: ['inherit', 'ignore', 'inherit'] })
+  } catch (cause) {
+    throw new Error(`"${name} --version" failed; install ${name}, or choose another package manager with --with`, { cause })
+  }
+}
+
+function createProject({ name }: Manager): void {
+  writeFileSync('package.json', `${JSON.stringify({ private: true, type: 'module' }, undefined, 2)}\n`)
+  // By default, Yarn 2 and newer write no node_modules, so that `node main.ts` would not find the layers.
+  if (name === 'yarn' && !existsSync('.yarnrc.yml')) writeFileSync('.yarnrc.yml', 'nodeLinker: node-modules\n')
 }
 
 /** Returns the path of the archive of each layer that the project has installed from one. */
@@ -108,7 +135,7 @@ function installedArchives(): ReadonlyMap<string, string> {
   const { dependencies, devDependencies, optionalDependencies } = manifestIn(PROJECT)
   return new Map(
     Object.entries({ ...dependencies, ...devDependencies, ...optionalDependencies }).flatMap(([name, source]) => {
-      const path = /^file:(?:\.\/)?(.*\.tgz)$/.exec(source.replaceAll('\\', '/'))?.[1]
+      const path = /^(?:file:(?:\.\/)?|\.\/)(.*\.tgz)$/.exec(source.replaceAll('\\', '/'))?.[1]
       return path !== undefined && name.startsWith(SCOPE) && LAYERS.has(layerOf(name)) ? [[layerOf(name), path]] : []
     }),
   )
@@ -133,12 +160,45 @@ function build(layers: readonly string[]): void {
 }
 
 /**
+ * Packs the layers again, with their lower layers as optional peer dependencies. pnpm, Yarn and Bun look for an ordinary
+ * dependency in the registry, even if the project has it. They take an optional peer only from the project.
+ */
+function repack(layers: readonly string[]): void {
+  const target = join(CLONE, REPACKED)
+  rmSync(target, { recursive: true, force: true })
+  for (const layer of layers) {
+    const directory = join(target, layer)
+    mkdirSync(directory, { recursive: true })
+    run(directory, `tar -xzf ../../${archiveName(layer)}.tgz --strip-components=1`)
+    writeFileSync(join(directory, 'package.json'), JSON.stringify(withLayersAsPeers(manifestIn(directory)), undefined, 2))
+  }
+  run(target, `npm pack --ignore-scripts --loglevel=error ${layers.map((layer) => `./${layer}`).join(' ')}`)
+}
+
+function withLayersAsPeers(manifest: Manifest): Manifest {
+  const dependencies = { ...manifest.dependencies }
+  const peerDependencies = { ...manifest.peerDependencies }
+  const peerDependenciesMeta = { ...manifest.peerDependenciesMeta }
+  for (const [name, range] of Object.entries(dependencies)) {
+    if (!name.startsWith(SCOPE)) continue
+    delete dependencies[name]
+    peerDependencies[name] = range
+    peerDependenciesMeta[name] = { optional: true }
+  }
+  return { ...manifest, dependencies, peerDependencies, peerDependenciesMeta }
+}
+
+function archiveName(layer: string): string {
+  return `mosaik-${layer}-${LAYERS.get(layer)?.version}`
+}
+
+/**
  * Copies a layer's archive to the project, and returns its path there. Commits between releases share a version, so the
- * name includes a hash: npm then notices an update, and a failed one leaves the archives in use unchanged.
+ * name includes a hash: the package manager then notices an update, and a failed one leaves the archives in use unchanged.
  */
 function copyArchive(layer: string): string {
-  const name = `mosaik-${layer}-${LAYERS.get(layer)?.version}`
-  const bytes = readFileSync(join(CLONE, PACKED, `${name}.tgz`))
+  const name = archiveName(layer)
+  const bytes = readFileSync(join(CLONE, REPACKED, `${name}.tgz`))
   const path = `vendor/${name}-${createHash('sha256').update(bytes).digest('hex').slice(0, 8)}.tgz`
   mkdirSync('vendor', { recursive: true })
   writeFileSync(path, bytes)

@@ -69,9 +69,18 @@ it(
   },
 )
 
+/** The other package managers, each with the npm package that has its executable. */
+const MANAGERS = [
+  ['pnpm', 'pnpm@12'],
+  ['yarn', '@yarnpkg/cli-dist@4'],
+  ['yarn', 'yarn@1'],
+  ['bun', 'bun@1'],
+]
+
 describe('one layer alone', () => {
   const STREAMS = ['core', 'discovery', 'libp2p', 'streams']
   const clone = join(projects.path, 'my projects/mosaik')
+  const released = join(projects.path, 'released')
   const [project, older] = ['new', 'older'].map((name) => projects.create(`my projects/${name}`))
   const commandsWith = (text: string): string => blocks.find(({ page, code }) => page === 'docs/installing.md' && code.includes(text)).code
   const expectStreams = async (each: Project, layers = STREAMS): Promise<void> => {
@@ -83,6 +92,8 @@ describe('one layer alone', () => {
   beforeAll(async () => {
     rmSync(join(project.path, 'package.json'))
     await project.run('sh', '-ec', commandsWith('install.ts').replace('<URL of this repository>', repository.replace('git+', '')))
+    // These are the archives as a release has them. Those in `vendor` do not install their lower layers.
+    cpSync(join(clone, 'node_modules/.archives'), released, { recursive: true, filter: (path) => !path.endsWith('repacked') })
   })
 
   it('the commands of docs/installing.md install @mosaik/streams without Raft, and the program of its README runs', async () => {
@@ -94,6 +105,31 @@ describe('one layer alone', () => {
   it('the declarations of the layers compile together, and have no internal member', () => {
     expect(declarationFaults(join(project.path, 'node_modules/@mosaik/*'))).toEqual([])
   })
+
+  // Each run of the installer builds the layers, so CI tries only pnpm, and only the first run.
+  it.each(sized(MANAGERS.slice(0, 1), MANAGERS))(
+    '%s (%s) installs the layers of a service into an empty directory, and a later run keeps to it',
+    { timeout: 300_000 * TIME_FACTOR },
+    async (manager, source) => {
+      const name = source.replaceAll(/\W/g, '')
+      const tools = projects.create(name)
+      await tools.run('npm', 'install', source)
+      const service = projects.create(`my projects/${name}`)
+      rmSync(join(service.path, 'package.json'))
+      const shell = (line) => service.run('sh', '-ec', `PATH="${tools.path}/node_modules/.bin:$PATH"\n${line}`)
+
+      await shell(commandsWith('--with=pnpm').replace('--with=pnpm', `--with=${manager}`))
+      const layers = [...STREAMS, 'inspect', 'runtime'].toSorted()
+      await expectStreams(service, layers)
+      expect(await service.run('node', '--print', "typeof require('@mosaik/runtime').createNode")).toBe('function\n')
+      if (sized(false, true)) {
+        await shell('node ../mosaik/tools/install.ts functions')
+        await expectStreams(service, [...layers, 'functions'].toSorted())
+        expect(readdirSync(join(service.path, 'vendor'))).toHaveLength(layers.length + 1)
+      }
+      expect(readdirSync(service.path).filter((file) => file.includes('lock'))).toEqual([expect.stringContaining(manager)])
+    },
+  )
 
   it('a later run adds and updates layers, and npm ci needs no clone', async () => {
     // Release 0.10.0 has described these steps instead of the installer.
@@ -121,7 +157,7 @@ describe('one layer alone', () => {
   it('npm publishes an archive only to a registry that is named, from which the layers install', { tags: ['campaign'] }, async () => {
     await using registry = await startRegistry()
     const publisher = projects.create('publisher')
-    cpSync(join(project.path, 'vendor'), join(publisher.path, 'release'), { recursive: true })
+    cpSync(released, join(publisher.path, 'release'), { recursive: true })
     const archive = `mosaik-${manifest('.').version}.tgz`
     cpSync(join(fromGit.path, archive), join(publisher.path, 'release', archive))
     // The registry is also npm's default, so that a missing guard publishes nowhere else.
@@ -145,8 +181,8 @@ describe('one layer alone', () => {
     ['no layer', [], {}, /no layer is named, and .* has none to update; choose from /],
     ['files without a package.json', ['streams'], { 'app/main.ts': '' }, /app has no package.json; .*npm init/],
     ['a damaged package.json', ['streams'], { 'app/package.json': '{' }, /package.json is not valid JSON/],
-    ['a workspace of pnpm', ['streams'], { 'pnpm-lock.yaml': '' }, /pnpm-lock.yaml shows that this project uses pnpm, .*own registry/],
-    ['Yarn', ['streams'], { 'app/package.json': '{ "packageManager": "yarn@4.0.0" }' }, /uses yarn/],
+    ['an unknown package manager', ['--with=cargo', 'streams'], {}, /"cargo" is not a supported package manager; pass one of --with=npm/],
+    ['a workspace of another manager', ['streams'], { 'package.json': '{ "packageManager": "vlt@1.0.0" }' }, /"vlt" is not a supported/],
     ['the clone', ['streams'], { 'app/package.json': '{ "name": "mosaik" }', 'app/tools/install.ts': '' }, /is the clone/],
   ])('the installer refuses %s, and changes nothing', async (name, words, files, message) => {
     const directory = join(projects.path, name)
