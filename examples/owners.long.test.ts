@@ -235,7 +235,7 @@ async function play(world, seed) {
 
 const SEEDS = Array.from({ length: 30 }, (_, i) => i + 1)
 
-it.each(sized([2, 3], SEEDS))(
+it.each(sized([3], SEEDS))(
   'no edit is lost or doubled, only owners write, and every room is served within 20 s: seed %d',
   async (seed) => {
     await using world = simWorld({ seed, latency: { min: 1, max: 10 }, traceLines: 0 })
