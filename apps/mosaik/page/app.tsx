@@ -1,4 +1,4 @@
-import type { VNode } from 'preact'
+import type { RefObject, VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { referenceOf } from '../src/monitor/collections.ts'
 import type { PageState } from '../src/ui/types.ts'
@@ -11,8 +11,8 @@ import { LoginForm } from './lock.tsx'
 import { conduitsOf } from './map/conduits.ts'
 import { NetworkMap } from './map/map.tsx'
 import type { Focus } from './map/map.tsx'
-import { noticesOf } from './notices.ts'
-import { Now } from './now.tsx'
+import { isAiling, noticesOf } from './notices.ts'
+import { FirstNotice, Now } from './now.tsx'
 import { displayName } from './parts.tsx'
 import { HOME, useReveal, useSearch, useVisit } from './route.ts'
 import type { Selection } from './route.ts'
@@ -27,30 +27,19 @@ export function App(): VNode {
   useReveal(visit, page !== undefined)
   const [search, setSearch] = useSearch()
   const field = useRef<HTMLInputElement>(null)
-  useEffect(() => {
-    const onKey = (event: KeyboardEvent): void => {
-      const isTyping = event.target instanceof HTMLElement && event.target.matches('input, textarea, select')
-      if (event.key === 'Escape') {
-        if (isTyping) (event.target as HTMLElement).blur()
-        else location.hash = HOME
-      }
-      if (event.key !== '/' || isTyping || event.ctrlKey || event.metaKey) return
-      event.preventDefault()
-      field.current?.focus()
-    }
-    addEventListener('keydown', onKey)
-    return () => removeEventListener('keydown', onKey)
-  }, [])
+  useShortcuts(field)
   useEffect(() => {
     if (page !== undefined) document.title = titleOf(page, age !== undefined)
   }, [page, age])
   const wanted = search.trim().toLowerCase()
-  if (contact === 'locked') return <LoginForm />
+  if (contact === 'locked' && page === undefined) return <LoginForm />
   if (page === undefined) return <p class="waiting">{age !== undefined ? 'mosaik ui does not answer. Is it running?' : ''}</p>
   const chosen = page.groups.find(({ id }) => id === selection?.id)
   const leaders = leadersOf(chosen === undefined ? page.groups : [chosen])
   return (
-    <div class={`page ${selection === undefined ? '' : 'with-details'} ${age === undefined ? '' : 'old'}`}>
+    <div
+      class={`page ${selection === undefined ? '' : 'with-details'} ${isAiling(page) ? 'ailing' : ''} ${age === undefined ? '' : 'old'}`}
+    >
       <Headline page={page}>
         <input
           ref={field}
@@ -71,6 +60,8 @@ export function App(): VNode {
         <Lists page={page} selection={selection} search={wanted} />
       </main>
       <aside>
+        {contact === 'locked' && <LoginForm />}
+        {selection !== undefined && <FirstNotice page={page} />}
         {selection === undefined ? (
           <Now page={page} isOld={age !== undefined} />
         ) : (
@@ -80,6 +71,24 @@ export function App(): VNode {
       <WriteList />
     </div>
   )
+}
+
+/** Makes `/` focus the search field, and Esc close the details. Editors and questions handle Esc first. */
+function useShortcuts(search: RefObject<HTMLInputElement | null>): void {
+  useEffect(() => {
+    const onKey = (event: KeyboardEvent): void => {
+      const { key, target } = event
+      // The browser clears a search field on Esc.
+      const clearsSearch = target instanceof HTMLInputElement && target.type === 'search' && target.value !== ''
+      if (key === 'Escape' && !clearsSearch && !event.isComposing) location.hash = HOME
+      const isTyping = target instanceof HTMLElement && target.matches('input, textarea, select')
+      if (key !== '/' || isTyping || event.ctrlKey || event.metaKey) return
+      event.preventDefault()
+      search.current?.focus()
+    }
+    addEventListener('keydown', onKey)
+    return () => removeEventListener('keydown', onKey)
+  }, [])
 }
 
 function titleOf(page: PageState, isOld: boolean): string {

@@ -1,6 +1,7 @@
 /** Converts between a value's JSON and what the user edits. The type is always explicit, and never guessed from the text. */
+import type { ValueType } from '../src/ui/display.ts'
 
-export type DraftType = 'text' | 'text with CRLF' | 'number' | 'bigint' | 'boolean' | 'JSON'
+export type DraftType = ValueType | 'text with CRLF'
 
 export const DRAFT_TYPES: readonly DraftType[] = ['text', 'text with CRLF', 'number', 'bigint', 'boolean', 'JSON']
 
@@ -8,6 +9,8 @@ export interface Draft {
   readonly type: DraftType
   /** The contents of the input field. A browser keeps no carriage return there. */
   readonly text: string
+  /** Set while the type is only a default, which the user may have overlooked. */
+  readonly isPreset?: boolean
 }
 
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i
@@ -28,7 +31,8 @@ export function draftOf(json: string): Draft {
 
 /** A text with mixed line ends or with control characters is edited as JSON, where they are visible. */
 function draftOfText(text: string): Draft {
-  if (!HIDDEN.test(text)) return { type: 'text', text }
+  // A stored text that looks like another type is a text on purpose.
+  if (!HIDDEN.test(text)) return { type: 'text', text, isPreset: otherReadings(text).length === 0 }
   const lines = text.split('\r\n')
   if (lines.every((line) => !line.includes('\n') && !HIDDEN.test(line))) return { type: 'text with CRLF', text: lines.join('\n') }
   return { type: 'JSON', text: JSON.stringify(text) }
@@ -48,4 +52,41 @@ export function jsonOf({ type, text }: Draft, field: string): string {
   throw new Error(
     `the ${field} ${JSON.stringify(word.slice(0, 40))} does not fit the type ${type}; write it like ${example}, or choose another type`,
   )
+}
+
+/**
+ * Returns the types among which the user must choose before a draft is written, or none if there is no doubt. `present` has the
+ * types of this field in the collection. There is a doubt if the type is only a default, and either the collection has no such
+ * entry, or the input could be another type and the collection does not have only this one.
+ */
+export function typesToOffer({ type, text, isPreset }: Draft, present: readonly ValueType[]): readonly DraftType[] {
+  if (isPreset !== true) return []
+  const isOnlyType = present.length > 0 && present.every((each) => each === type)
+  const isStranger = present.length > 0 && present.every((each) => each !== type)
+  const readings = otherReadings(text, present)
+  const isAmbiguous = type === 'text' && !isOnlyType && readings.length > 0
+  if (!isStranger && !isAmbiguous) return []
+  const all: readonly ValueType[] = [...readings, 'text']
+  return all.toSorted((a, b) => Number(present.includes(b)) - Number(present.includes(a)))
+}
+
+/** Returns the types besides text that an input fits. An integer without `n` is offered as a bigint only beside other bigints. */
+function otherReadings(text: string, present: readonly ValueType[] = []): readonly ValueType[] {
+  const word = text.trim()
+  const fits: Readonly<Partial<Record<ValueType, boolean>>> = {
+    number: NUMBER.test(word) || NOT_FINITE.test(word),
+    bigint: (present.includes('bigint') ? /^-?\d+n?$/ : /^-?\d+n$/).test(word),
+    boolean: word === 'true' || word === 'false',
+    JSON: /^(?:[[{]|null$)/.test(word) && isJson(word),
+  }
+  return (Object.keys(fits) as ValueType[]).filter((type) => fits[type])
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
 }

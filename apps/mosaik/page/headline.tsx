@@ -2,6 +2,7 @@ import type { ComponentChildren, VNode } from 'preact'
 import { troubleOfClient } from '../src/monitor/clients.ts'
 import type { PageState } from '../src/ui/types.ts'
 import { groupStatus, isDown, type Tone } from './health.ts'
+import { noticesOf } from './notices.ts'
 import { HOME, hrefOf } from './route.ts'
 
 /** The top bar, which summarizes the network in one line. */
@@ -13,7 +14,9 @@ export function Headline({ page, children }: { readonly page: PageState; readonl
   const up = nodes.filter((node) => !isDown(node)).length
   // Without a running node, the absence of trouble means nothing.
   const calm = up > 0 ? 'good' : 'quiet'
-  const logged = warnings.length + omitted.warnings
+  const notices = noticesOf(page)
+  const count = notices.length + warnings.length + omitted.warnings
+  const alarm = notices.some(({ severity }) => severity === 'critical') ? 'bad' : 'warn'
   return (
     <header class="top">
       <a class="name" href={HOME}>
@@ -28,7 +31,7 @@ export function Headline({ page, children }: { readonly page: PageState; readonl
           href="#/nodes"
           tone={up < nodes.length || up === 0 ? 'bad' : 'good'}
           value={up < nodes.length ? `${up} of ${nodes.length}` : up}
-          text="nodes up"
+          text={nodes.length === 1 ? 'node up' : 'nodes up'}
         />
         {clients > 0 && (
           <Figure
@@ -38,8 +41,8 @@ export function Headline({ page, children }: { readonly page: PageState; readonl
             text={clients === 1 ? 'client' : 'clients'}
           />
         )}
-        <GroupFigures groups={groups} calm={calm} />
-        <Figure href="#/warnings" tone={logged > 0 ? 'warn' : calm} value={logged} text={logged === 1 ? 'warning' : 'warnings'} />
+        {(up > 0 || groups.length > 0) && <GroupFigures groups={groups} calm={calm} />}
+        <Figure href="#/warnings" tone={count > 0 ? alarm : calm} value={count} text={count === 1 ? 'warning' : 'warnings'} />
       </nav>
       {canWrite && (
         <span class="badge" title="Started with --write">

@@ -1,8 +1,8 @@
 /** The words and colours for the states of groups, nodes and streams. */
-import { isCritical } from '../src/monitor/advice.ts'
+import { isCritical, lacksVoter, urgentAdvice } from '../src/monitor/advice.ts'
 import type { GroupState } from '../src/monitor/index.ts'
 import { isDropping } from '../src/monitor/streams.ts'
-import type { PageNode, PageStream } from '../src/ui/types.ts'
+import type { PageFunction, PageNode, PageStream } from '../src/ui/types.ts'
 
 export type Tone = 'good' | 'warn' | 'bad' | 'quiet'
 
@@ -30,7 +30,16 @@ export function groupStatus(group: GroupState | undefined): Status {
   if (status.tone === 'bad') return status
   if (group.conflict !== undefined) return { tone: 'bad', text: 'in conflict' }
   if (group.rivals.length > 0) return { tone: 'bad', text: 'forked' }
-  return isCritical(group) ? { tone: 'bad', text: 'silent' } : status
+  if (isCritical(group)) return { tone: 'bad', text: 'silent' }
+  if (status.tone !== 'good') return status
+  if (lacksVoter(group)) return { tone: 'warn', text: 'incomplete' }
+  return urgentAdvice(group, 0).length > 0 ? { tone: 'warn', text: 'lagging' } : status
+}
+
+/** Says what is wrong with a function. Undefined if nothing is. */
+export function troubleOfFunction({ handlers, isFailing }: PageFunction): string | undefined {
+  if (handlers.length === 0) return 'no handler'
+  return isFailing ? 'failing' : undefined
 }
 
 /** Whether a node is unreachable or does not answer. A node that refuses to report is up. */

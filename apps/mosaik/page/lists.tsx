@@ -3,10 +3,10 @@ import { activityOf, referenceOf } from '../src/monitor/collections.ts'
 import type { CollectionState, GroupState } from '../src/monitor/index.ts'
 import type { PageFunction, PageNode, PageState, PageStream } from '../src/ui/types.ts'
 import { formatCount, formatDuration, formatLatency } from '../src/terminal/units.ts'
-import { groupStatus, runningAmong, streamStatus } from './health.ts'
+import { groupStatus, runningAmong, streamStatus, troubleOfFunction } from './health.ts'
 import { List } from './list.tsx'
 import type { ListColumn } from './list.tsx'
-import { displayName, Failures, HealthLabel, Pips, Spark, StatusLabel, versionedName } from './parts.tsx'
+import { displayName, Failures, HealthLabel, Pips, Spark, StatusLabel, Unreachable, versionedName } from './parts.tsx'
 import type { Selection } from './route.ts'
 import { USAGE_COLUMNS } from './usage.tsx'
 
@@ -141,7 +141,11 @@ function queuedIn({ producers, consumers }: PageStream): string {
 }
 
 const FUNCTION_COLUMNS: readonly ListColumn<PageFunction>[] = [
-  { title: 'Name', cell: ({ title }) => title },
+  {
+    title: 'Name',
+    cell: ({ title }) => title,
+    note: (state) => troubleOfFunction(state) && <StatusLabel tone="bad">{troubleOfFunction(state)}</StatusLabel>,
+  },
   {
     title: 'Handlers',
     isText: true,
@@ -196,7 +200,7 @@ function nodeColumns(now: number): readonly ListColumn<PageNode>[] {
     { title: 'Name', cell: ({ name }) => name },
     { title: 'State', cell: (node) => <NodeStatusLabel node={node} now={now} /> },
     { title: 'Version', isText: true, isExtra: true, cell: ({ version }) => version ?? '–' },
-    { title: 'Round trip', isNumber: true, isExtra: true, cell: ({ rtt }) => formatLatency(rtt) },
+    { title: 'Round trip', isNumber: true, isExtra: true, cell: ({ rtt }) => (rtt === undefined ? '–' : formatLatency(rtt)) },
     {
       title: 'Running for',
       isNumber: true,
@@ -208,7 +212,7 @@ function nodeColumns(now: number): readonly ListColumn<PageNode>[] {
 export function NodeStatusLabel({ node, now }: { readonly node: PageNode; readonly now: number }): VNode {
   const { status, unreachableSince, problem } = node
   if (status === 'up') return <StatusLabel tone="good">up</StatusLabel>
-  if (unreachableSince !== undefined) return <StatusLabel tone="bad">unreachable for {formatDuration(now - unreachableSince)}</StatusLabel>
+  if (unreachableSince !== undefined) return <Unreachable ms={now - unreachableSince} />
   if (problem?.code === 'ERR_NOT_SERVED') return <StatusLabel tone="quiet">gives no report</StatusLabel>
   return (
     <StatusLabel tone={problem === undefined ? 'quiet' : 'warn'}>{problem === undefined ? 'not asked yet' : 'does not answer'}</StatusLabel>

@@ -81,7 +81,7 @@ export function useLive<T, Event = T>(path: string | undefined, name: string, op
       const isRefused = own.readyState === EventSource.CLOSED
       const status = isRefused ? await statusOf() : 0
       if (isOver || own !== source) return
-      const isLocked = status === 401 // stays locked until the page is reloaded with a token
+      const isLocked = status === 401 // stays locked until the user enters a token
       update({ contact: isLocked ? 'locked' : 'lost' })
       if (isRefused && !isLocked) timer = setTimeout(begin, AGAIN_MS)
     }

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { post } from './live.ts'
+import { post, reconnect } from './live.ts'
 
 /** Asks for the token, which the server requires unless it listens on loopback. */
 export function LoginForm(): VNode {
@@ -10,7 +10,7 @@ export function LoginForm(): VNode {
     const token = String(new FormData(event.currentTarget as HTMLFormElement).get('token'))
     try {
       await post('api/session', { token: token.replace(/^.*#token=/, '').trim() })
-      location.reload()
+      reconnect()
     } catch (error) {
       setProblem((error as Error).message)
     }

@@ -1,6 +1,7 @@
 /** The entry point of the page in the browser. */
 import { render } from 'preact'
 import { App } from './app.tsx'
+import { keepFocus } from './focus.ts'
 import { post } from './live.ts'
 import { ignoreSecondClick } from './writes.tsx'
 import chart from 'uplot/dist/uPlot.min.css'
@@ -11,6 +12,7 @@ sheet.replaceSync(`${chart}\n${styles}`)
 document.adoptedStyleSheets = [sheet]
 
 addEventListener('click', ignoreSecondClick, { capture: true })
+keepFocus()
 
 // The URL that `mosaik ui` prints contains the token. It is removed from the address bar and exchanged for a cookie.
 const [, token] = /^#token=(.+)$/.exec(location.hash) ?? []

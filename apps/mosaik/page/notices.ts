@@ -1,7 +1,7 @@
 import type { Alert } from '../src/monitor/alerts.ts'
 import { formatList, plural } from '../src/terminal/units.ts'
 import type { PageState } from '../src/ui/types.ts'
-import { isDown, runningAmong } from './health.ts'
+import { groupStatus, isDown, runningAmong } from './health.ts'
 
 /** Returns what needs attention: the monitor's alerts, and then the other nodes and streams that the page shows in red. */
 export function noticesOf({ notices, nodes, streams }: PageState): readonly Alert[] {
@@ -11,13 +11,18 @@ export function noticesOf({ notices, nodes, streams }: PageState): readonly Aler
     severity: 'warning',
     about: { kind: 'node', id: peerId },
     title: hanging.length === 1 ? `${name} does not answer` : `${hanging.length} nodes do not answer`,
-    text: `No report arrives from ${formatList(hanging.map((node) => node.name))}. Check for a process that hangs or is overloaded.`,
+    text: `Check for a process that hangs or is overloaded. No report arrives from ${formatList(hanging.map((node) => node.name))}.`,
   }))
   const streamNotices = dry.slice(0, 1).map(({ id, name = 'A stream' }): Alert => ({
     severity: 'warning',
     about: { kind: 'stream', id },
     title: dry.length === 1 ? `${name} has no producers` : `${name} and ${plural(dry.length - 1, 'other stream')} have no producers`,
-    text: 'Consumers get no items until a producer runs.',
+    text: 'Start a producer. Consumers get no items until one runs.',
   }))
   return [...notices, ...nodeNotices, ...streamNotices]
+}
+
+/** Whether anything is wrong or in doubt. Nothing on the page is green then, so that no glance can take it for healthy. */
+export function isAiling(page: PageState): boolean {
+  return page.nodes.every(isDown) || noticesOf(page).length > 0 || page.groups.some((group) => groupStatus(group).tone !== 'good')
 }

@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact'
 import type { CollectionState, GroupState } from '../src/monitor/index.ts'
-import { formatCount } from '../src/terminal/units.ts'
+import { formatCount, formatDuration } from '../src/terminal/units.ts'
 import { groupStatus, type Tone } from './health.ts'
 import { hrefOf } from './route.ts'
 import type { SelectionKind } from './route.ts'
@@ -12,6 +12,11 @@ export function StatusLabel({ tone, children }: { readonly tone: Tone; readonly 
       {children}
     </span>
   )
+}
+
+/** Says for how long a node has been unreachable. In a narrow table, the duration gets a line of its own. */
+export function Unreachable({ ms }: { readonly ms: number | undefined }): VNode {
+  return <StatusLabel tone="bad">unreachable{ms !== undefined && <span class="since"> for {formatDuration(ms)}</span>}</StatusLabel>
 }
 
 export function HealthLabel({ group }: { readonly group: GroupState | undefined }): VNode {

@@ -81,7 +81,8 @@ function optionsFor(at: HTMLElement): uPlot.Options {
     series: [
       {},
       { label: 'items/s', stroke: colour('accent'), fill: colour('accent-faint'), width: 1.5, points: { show: false } },
-      { label: 'lost/s', stroke: colour('bad'), width: 1.5, points: { show: false } },
+      // A sample between two gaps has no line, so each one also gets a dot.
+      { label: 'lost/s', stroke: colour('bad'), width: 1.5, points: { show: true, size: 5, fill: colour('bad') } },
     ],
   }
 }

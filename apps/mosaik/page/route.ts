@@ -1,4 +1,6 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
+import { focusRegion } from './focus.ts'
+import { mayDiscard } from './unsaved.ts'
 
 export type SelectionKind = 'node' | 'group' | 'stream' | 'function' | 'collection'
 
@@ -43,7 +45,11 @@ function visitOf(hash: string): Visit {
 export function useVisit(): Visit {
   const [visit, setVisit] = useState(() => visitOf(location.hash))
   useEffect(() => {
-    const read = (): void => setVisit(visitOf(location.hash))
+    // Links, Esc and the browser's Back button all end here.
+    const read = ({ oldURL }: HashChangeEvent): void => {
+      if (mayDiscard()) setVisit(visitOf(location.hash))
+      else history.pushState(null, '', oldURL)
+    }
     // A link to what is already selected keeps the state of its panel.
     const repeat = (event: MouseEvent): void => {
       const href = (event.target as Element).closest('a')?.getAttribute('href')
@@ -61,15 +67,18 @@ export function useVisit(): Visit {
   return visit
 }
 
-/** Brings what a visit leads to into view, as soon as the page `isDrawn`. */
+/** Brings what a visit leads to into view and focuses it, as soon as the page `isDrawn`. */
 export function useReveal(visit: Visit, isDrawn: boolean): void {
-  useEffect(() => {
+  useLayoutEffect(() => {
     const aside = document.querySelector('aside')
     if (aside === null) return
     // A wide page has the details and the alerts in a side panel, which scrolls by itself. A narrow one has them at its top.
     aside.scrollTop = 0
     if (visit.selection !== undefined && getComputedStyle(aside).display === 'contents') scrollTo(0, 0)
-    if (visit.card !== undefined) document.getElementById(visit.card)?.scrollIntoView()
+    const card = visit.card === undefined ? null : document.getElementById(visit.card)
+    card?.scrollIntoView()
+    const target = card ?? aside.querySelector<HTMLElement>('.sheet')
+    if (target !== null) focusRegion(target)
   }, [visit, isDrawn])
 }
 

@@ -21,6 +21,8 @@ export interface Writer {
   readonly isArmed: boolean
   /** The reason why the latest write has failed, or the empty text. */
   readonly problem: string
+  /** Whether the outcome of the latest failed write is unknown, so that a change of the entry may be that write. */
+  readonly mayHaveWritten: boolean
   /** Calls `onDone` if the write succeeds while its component is still shown. Does nothing while another write is pending. */
   readonly send: (request: WriteRequest, onDone?: () => void) => void
   readonly refuse: (problem: string) => void
@@ -67,6 +69,7 @@ export function useWriter(): Writer {
   const [sent, setSent] = useState(0)
   const [isPending, setPending] = useState(false)
   const [problem, setProblem] = useState('')
+  const [mayHaveWritten, setMayHaveWritten] = useState(false)
   const own = useRef({ isShown: true, isPending: false, unanswered: { json: '', id: '' } }).current
   useEffect(
     () => () => {
@@ -94,6 +97,7 @@ export function useWriter(): Writer {
       ? `${answer.message}. The write may have happened, or may still happen; check before you repeat it.`
       : answer.message
     setProblem(text)
+    setMayHaveWritten(isUnknown)
     list(id, isUnknown || !own.isShown ? { state: 'failed', text: `${title}: ${text}` } : undefined)
   }
   const send: Writer['send'] = (request, onDone) => {
@@ -104,7 +108,7 @@ export function useWriter(): Writer {
     setSent(sent + 1)
     void run(request, onDone)
   }
-  return { isPending, isArmed: useArmed(sent) && !isPending, problem, send, refuse: setProblem }
+  return { isPending, isArmed: useArmed(sent) && !isPending, problem, mayHaveWritten, send, refuse: setProblem }
 }
 
 /** A `ref` callback that scrolls a new element into view. */

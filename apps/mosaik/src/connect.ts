@@ -4,7 +4,7 @@ import { abortable, deadline, LISTENER_TAG, WATCHER_TAG } from '@mosaik/core/int
 import { inspect, withRates } from '@mosaik/inspect'
 import { type Logger, MosaikError, type Network, type PeerId } from '@mosaik/node'
 import { invalidOption } from './errors.ts'
-import { createMonitor, type Monitor, type Overview, VISITOR } from './monitor/index.ts'
+import { createMonitor, type Monitor, type MonitorOptions, type Overview, VISITOR } from './monitor/index.ts'
 import { KeyHolders } from './monitor/key-holders.ts'
 import { loadSetup, type Setup } from './setup.ts'
 
@@ -31,6 +31,8 @@ interface GivenSetup {
   /** The names on the command line. Reports withhold the name of a database or collection that has a secret. */
   readonly names: readonly string[]
 }
+
+type Watching = Pick<MonitorOptions, 'isWatched'>
 
 const setups = new WeakMap<Network, GivenSetup>()
 
@@ -90,9 +92,9 @@ export async function startCliNode({ options, connect, logger, signal }: Run, wa
   return network
 }
 
-export function withMonitor(network: Network, logger: Logger = network.discovery.endpoint.logger): NetworkClient {
+export function withMonitor(network: Network, logger: Logger = network.discovery.endpoint.logger, options: Watching = {}): NetworkClient {
   const keyHolders = new KeyHolders(network.discovery.endpoint, logger)
-  const monitor = createMonitor(network, { ask: inspect, compare: withRates, screen: keyHolders })
+  const monitor = createMonitor(network, { ...options, ask: inspect, compare: withRates, screen: keyHolders })
   return { network, monitor, keyHolders, logger, setup: setups.get(network), [Symbol.dispose]: () => monitor[Symbol.dispose]() }
 }
 

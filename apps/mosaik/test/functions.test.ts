@@ -10,6 +10,7 @@ import { listAlerts } from '../src/monitor/alerts.ts'
 import type { Overview } from '../src/monitor/index.ts'
 import type { ObservedNode } from '../src/monitor/observed-node.ts'
 import { buildOverview } from '../src/monitor/overview.ts'
+import { createFailureMemory } from '../src/monitor/recent-failures.ts'
 import { pageStateOf } from '../src/ui/page-state.ts'
 import { createTrends } from '../src/ui/trends.ts'
 import { channel, NOW, observedNode, peer, stream, traffic, unreachable } from './reports.ts'
@@ -65,7 +66,11 @@ describe('a function in the overview', () => {
 
   it('needs attention if calls fail or no node serves it, but not if calls are cancelled', () => {
     expect(listAlerts(shop, NOW)).toMatchObject([
-      { severity: 'warning', title: '10 % of the calls of quote fail', text: expect.stringContaining('ERR_BUSY. The handlers are full.') },
+      {
+        severity: 'warning',
+        title: '10 % of the calls of quote fail',
+        text: expect.stringMatching(/^Add handlers.*they are full.*ERR_BUSY/),
+      },
     ])
     const overview = look(
       node('web', end('search', 'handler', calls(1_000, { ABORTED: 500, ERR_TIMEOUT: 1 }), 'web'), end('tax', 'caller', calls(0))),
@@ -73,6 +78,46 @@ describe('a function in the overview', () => {
     expect(listAlerts(overview, NOW)).toMatchObject([{ about: { kind: 'function', id: uniqueId('tax') }, title: 'No node serves tax' }])
     expect(overview.functions.map(({ name }) => name)).toEqual(['tax', 'search'])
     expect(overview.functions[1]?.edges).toMatchObject([{ rate: { calls: 1_501, failed: 1 } }])
+  })
+})
+
+describe('a watched network', () => {
+  /** Polls once a second, and returns the alerts of each round. */
+  function watch(seconds: number, nodesAt: (second: number) => readonly ObservedNode[]) {
+    const memory = createFailureMemory()
+    return Array.from({ length: seconds }, (_, second) => {
+      const overview = { ...look(...nodesAt(second)), at: NOW + second * 1_000 }
+      memory.add(overview)
+      return listAlerts(memory.annotate(overview), overview.at)
+    })
+  }
+  const [failure, success, none] = [calls(0, { ERR_HANDLER_FAILED: 1 }), calls(1), calls(0)]
+  const serving = (rate) => [node('api', end('quote', 'handler', rate))]
+
+  it.each([5, 90])('has a steady alert for a function that is called every %d s, and always fails', (every) => {
+    const rounds = watch(2 * every, (second) => serving(second % every === 0 ? failure : none))
+    expect(new Set(rounds.map(([alert]) => `${alert?.severity}: ${alert?.title}`))).toEqual(
+      new Set(['critical: 100 % of the calls of quote fail']),
+    )
+  })
+
+  it('ends the alert after a minute of successful calls, or after ten minutes without a call', () => {
+    const lasts = (later, seconds) =>
+      watch(seconds, (second) => serving(second === 0 ? failure : later)).findIndex((alerts) => alerts.length === 0)
+    expect([lasts(success, 70), lasts(none, 610)]).toEqual([60, 601])
+  })
+
+  it('keeps the alert and the cause of a loss of items between bursts', () => {
+    const rounds = watch(30, (second) => {
+      const rate = traffic(90, second === 0 ? 20 : 0)
+      const consumer = stream('ticks', 'consumer', { bufferSize: 100, peers: [channel('a', { queued: second === 0 ? 99 : 0 })] })
+      return [
+        observedNode('a', { streams: [stream('ticks', 'producer', { rate, peers: [channel('desk', { rate })] })] }),
+        observedNode('desk', { streams: [consumer] }),
+      ]
+    })
+    expect(rounds.map((alerts) => alerts.length)).toEqual(Array(30).fill(1))
+    expect(rounds[29][0].text).toMatch(/^Consume on more nodes.* desk does not keep up.* The latest loss was 29 s ago/)
   })
 })
 

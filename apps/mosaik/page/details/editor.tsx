@@ -1,34 +1,25 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { type Draft, draftOf, jsonOf } from '../draft.ts'
+import type { Rows } from '../../src/ui/types.ts'
+import { Button } from '../button.tsx'
+import type { Draft, DraftType } from '../draft.ts'
 import { inlineText } from '../json.ts'
-import { Problem, useWriter } from '../writes.tsx'
+import { mayDiscard, useUnsaved } from '../unsaved.ts'
+import { Problem, useWriter, type Writer } from '../writes.tsx'
+import { Confirmation, Question } from './confirmation.tsx'
+import { type Drafts, type EntryFields, firstDrafts, hasChanges, planSave, type TypeDoubt } from './edit-plan.ts'
 import { Field } from './field.tsx'
 import type { OpenedEntry, Row } from './opened-entry.ts'
-import { Value } from './rows.tsx'
+import { onEscape, Value } from './rows.tsx'
 import type { Target } from './target.ts'
-
-/** An entry, as the JSON text of each field. */
-export type EntryFields = Readonly<Record<string, string>>
 
 export interface EditorProps {
   readonly target: Target
+  /** The types that the collection's entries have. */
+  readonly types: Rows['types']
   /** The entry to edit, or undefined to add a new one. */
   readonly opened?: OpenedEntry
   readonly onDone: () => void
-}
-
-/** For each kind of collection: the fields to fill in for a new entry, and the editable fields of an existing one. */
-const TYPED: Readonly<Record<string, readonly [added: readonly string[], changed: readonly string[]]>> = {
-  map: [['key', 'value'], ['value']],
-  vec: [['value'], ['value']],
-  set: [['value'], []],
-  cell: [['value'], ['value']],
-  once: [['value'], []],
-  'priority-queue': [
-    ['priority', 'key', 'value'],
-    ['priority', 'value'],
-  ],
 }
 
 const MAX_NAME = 60
@@ -37,72 +28,134 @@ export function entryOf(fields: readonly string[], row: Row): EntryFields {
   return Object.fromEntries(fields.map((field, i) => [field, row[i] ?? '']))
 }
 
-function firstDrafts(kind: string, old: EntryFields | undefined): Readonly<Record<string, Draft>> {
-  const [added = [], changed = []] = TYPED[kind] ?? []
-  if (old !== undefined) return Object.fromEntries(changed.map((field) => [field, draftOf(old[field] ?? '""')]))
-  return Object.fromEntries(added.map((field) => [field, { type: field === 'priority' ? 'number' : 'text', text: '' }]))
+function shortened(text: string): string {
+  return text.length > MAX_NAME ? `${text.slice(0, MAX_NAME)}…` : text
 }
 
 function nameOf({ key, index, value = '""' }: EntryFields): string {
-  if (index !== undefined) return `item ${index}`
-  const name = inlineText(key ?? value)
-  return name.length > MAX_NAME ? `${name.slice(0, MAX_NAME)}…` : name
+  return index === undefined ? shortened(inlineText(key ?? value)) : `item ${index}`
+}
+
+interface Editing {
+  readonly drafts: Drafts
+  readonly ttl: string
+  /** What the user is being asked: the type of a field, or whether to remove the entry. */
+  readonly question: TypeDoubt | 'removal' | undefined
+  readonly setDraft: (field: string, draft: Draft) => void
+  readonly setTtl: (ttl: string) => void
+  readonly ask: (question: Editing['question']) => void
+  /** Saves the drafts, or asks for the next type that is in doubt. `chosen` is the answer to the previous question. */
+  readonly save: (chosen?: Drafts) => void
+  readonly remove: () => void
+  readonly close: () => void
+}
+
+function useEditing({ target, types, opened, onDone }: EditorProps, old: EntryFields | undefined, writer: Writer): Editing {
+  const { group, kind, name } = target
+  const [first] = useState(() => firstDrafts(kind, old))
+  const [drafts, setDrafts] = useState(first)
+  const [ttl, setTtl] = useState('')
+  const [question, ask] = useState<Editing['question']>()
+  const role = old === undefined ? 'new' : 'opened'
+  const entry = old === undefined ? 'a new entry' : nameOf(old)
+  // A write that is under way continues without its editor.
+  const isUnsaved = !writer.isPending && (ttl !== '' || hasChanges(drafts, first))
+  useUnsaved(role, isUnsaved ? `${entry} in ${name}` : undefined)
+  const write = (title: string, put?: EntryFields): void => {
+    // The server could mistake an equal item at the same index for this one.
+    if (kind === 'vec' && opened?.current === null) writer.refuse('somebody has changed the list meanwhile; nothing was written')
+    else writer.send({ path: 'api/edit', body: { group, old: old === undefined ? [] : [old], put }, title, isDraft: true }, onDone)
+  }
+  const save = (chosen: Drafts = {}): void => {
+    const next = { ...drafts, ...chosen }
+    const plan = planSave(kind, old, next, types)
+    const title = old === undefined ? `Adding an entry to ${name}` : `Saving ${entry} in ${name}`
+    setDrafts(next)
+    ask('ask' in plan ? plan.ask : undefined)
+    writer.refuse('refusal' in plan ? plan.refusal : '')
+    if ('put' in plan) write(title, kind === 'map' ? { ...plan.put, ttl } : plan.put)
+  }
+  const setDraft = (field: string, draft: Draft): void => {
+    setDrafts((before) => ({ ...before, [field]: draft }))
+    ask(undefined)
+  }
+  const remove = (): void => {
+    ask(undefined)
+    write(`Removing ${entry} from ${name}`)
+  }
+  const close = (): void => {
+    if (!writer.isPending && mayDiscard(role)) onDone()
+  }
+  return { drafts, ttl, question, setDraft, setTtl, ask, save, remove, close }
 }
 
 /** Edits an entry. Each write is compared with the entry as it was opened. */
-export function Editor({ target: { group, kind, name, command }, opened, onDone }: EditorProps): VNode {
+export function Editor(props: EditorProps): VNode {
+  const { target, types, opened } = props
+  const { kind, name, command } = target
   const old = opened && entryOf(opened.among.fields, opened.original)
-  const [drafts, setDrafts] = useState(() => firstDrafts(kind, old))
-  const [ttl, setTtl] = useState('')
-  const { isPending, isArmed, problem, send, refuse } = useWriter()
+  const writer = useWriter()
+  const { isPending, isArmed, problem, mayHaveWritten } = writer
+  const editing = useEditing(props, old, writer)
+  const { drafts, ttl, question, setDraft, setTtl, ask, save, remove, close } = editing
   const fields = Object.entries(drafts)
-  const write = (title: string, put?: EntryFields): void => {
-    // The server could mistake an equal item at the same index for this one.
-    if (kind === 'vec' && opened?.current === null) refuse('somebody has changed the list meanwhile; nothing was written')
-    else send({ path: 'api/edit', body: { group, old: old === undefined ? [] : [old], put }, title, isDraft: true }, onDone)
-  }
-  const save = (event: SubmitEvent): void => {
+  const submit = (event: SubmitEvent): void => {
     event.preventDefault()
-    try {
-      const put = Object.fromEntries(fields.map(([field, draft]) => [field, jsonOf(draft, field)]))
-      write(old === undefined ? `Adding an entry to ${name}` : `Saving ${nameOf(old)} in ${name}`, kind === 'map' ? { ...put, ttl } : put)
-    } catch (error) {
-      refuse((error as Error).message)
-    }
+    save()
   }
   return (
-    <form class="editor" onSubmit={save}>
-      {opened !== undefined && !isPending && <ChangeNote kind={kind} opened={opened} />}
+    <form class="editor" onSubmit={submit} onKeyDown={onEscape(close)}>
+      {opened !== undefined && !isPending && !mayHaveWritten && <ChangeNote kind={kind} opened={opened} />}
       {fields.length === 0 && <Value json={old?.['value'] ?? '""'} command={command} />}
       {fields.map(([field, draft], i) => (
-        <Field
-          key={field}
-          name={field}
-          draft={draft}
-          isFirst={i === 0}
-          isReadOnly={isPending}
-          onChange={(next) => setDrafts((before) => ({ ...before, [field]: next }))}
-        />
+        <Field key={field} name={field} draft={draft} isFirst={i === 0} isReadOnly={isPending} onChange={(next) => setDraft(field, next)} />
       ))}
       {kind === 'map' && <TtlField value={ttl} isNew={old === undefined} isReadOnly={isPending} onInput={setTtl} />}
       <div class="tools">
         {fields.length > 0 && (
-          <button class="main" disabled={isPending}>
+          <Button class="main" isBlocked={isPending}>
             Save
-          </button>
+          </Button>
         )}
-        <button type="button" disabled={isPending} onClick={onDone}>
+        <Button isBlocked={isPending} onClick={close}>
           Cancel
-        </button>
+        </Button>
         {isPending && <span role="status">Writing …</span>}
         {old !== undefined && kind !== 'once' && (
-          <button type="button" class="bad" disabled={!isArmed} onClick={() => write(`Removing ${nameOf(old)} from ${name}`)}>
+          <Button class="bad" isBlocked={!isArmed} onClick={() => ask('removal')}>
             Remove
-          </button>
+          </Button>
         )}
       </div>
+      {question === 'removal' && old !== undefined && (
+        <Confirmation question={`Remove ${nameOf(old)} from ${name} for good?`} onKeep={() => ask(undefined)} onRemove={remove} />
+      )}
+      {typeof question === 'object' && <TypeQuestion key={question.field} doubt={question} types={types} editing={editing} />}
       <Problem text={problem} />
     </form>
+  )
+}
+
+interface TypeQuestionProps extends Pick<EditorProps, 'types'> {
+  readonly doubt: TypeDoubt
+  readonly editing: Editing
+}
+
+function TypeQuestion({ doubt: { field, offered }, types, editing: { drafts, ask, save } }: TypeQuestionProps): VNode {
+  const text = drafts[field]?.text ?? ''
+  const present = types[field] ?? []
+  const answerOf = (type: DraftType) => ({ label: `Store as ${type}`, onChoose: () => save({ [field]: { type, text } }) })
+  return (
+    <Question
+      question={`Which type is the ${field} ${shortened(text) || '""'}?`}
+      answers={offered.map(answerOf)}
+      refusal="Back"
+      onRefuse={() => ask(undefined)}
+    >
+      <p>
+        {present.length === 0 ? 'There is no entry to compare it with.' : `Existing entries have the type ${present.join(' or ')} there.`}
+      </p>
+    </Question>
   )
 }
 

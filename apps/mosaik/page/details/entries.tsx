@@ -1,18 +1,18 @@
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { plural } from '../../src/terminal/units.ts'
 import { hasKeys, isCut } from '../../src/ui/display.ts'
 import type { Rows } from '../../src/ui/types.ts'
-import { inlineText } from '../json.ts'
+import { Button } from '../button.tsx'
 import { type Live, useDebounced, useLive } from '../live.ts'
 import { MAX_PARAM, useParam } from '../route.ts'
-import { Problem, useWriter } from '../writes.tsx'
-import { Confirmation } from './confirmation.tsx'
-import { Editor, type EntryFields, entryOf } from './editor.tsx'
+import { mayDiscard } from '../unsaved.ts'
+import { Problem } from '../writes.tsx'
+import { Editor } from './editor.tsx'
 import { EntryTable, type Seen } from './entry-table.tsx'
 import { followEntry, type OpenedEntry, type Row, rowKeyOf } from './opened-entry.ts'
 import { Contact, CutNote, FIRST_ROWS, MoreRows, SearchField, Value } from './rows.tsx'
-import type { Target } from './target.ts'
+import { type Target, withCommand } from './target.ts'
+import { useTicks } from './ticks.tsx'
 
 interface EntriesProps {
   readonly target: Target
@@ -65,27 +65,13 @@ function useEntries({ group, kind }: Target, find: string, limit: number): LiveE
 
 /** Shows a collection's entries live. The user can search and expand them, and edit them if writing is allowed. */
 export function Entries({ target, canWrite, now }: EntriesProps): VNode {
-  const { group, kind, name } = target
+  const { kind } = target
   const [find, setFind] = useParam('find')
   const [limit, setLimit] = useState(FIRST_ROWS)
   const { live, opened, opening, open } = useEntries(target, useDebounced(find), limit)
   const [isAdding, setAdding] = useState(false)
-  // The ticked entries, as they were when ticked. The server removes only those that are unchanged.
-  const [chosen, choose] = useState<ReadonlyMap<string, EntryFields>>(new Map())
-  const [isAsking, setAsking] = useState(false)
-  const { isPending, problem, send } = useWriter()
   const { value: seen, contact } = live
-  const toggle = (key: string, row: Row): void => {
-    const others = [...chosen].filter(([each]) => each !== key)
-    choose(new Map(chosen.has(key) ? others : [...others, [key, entryOf(seen?.fields ?? [], row)]]))
-    setAsking(false)
-  }
-  const count = plural(chosen.size, 'entry', 'entries')
-  const removeChosen = (): void => {
-    send({ path: 'api/edit', body: { group, old: [...chosen.values()] }, title: `Removing ${count} from ${name}` })
-    choose(new Map())
-    setAsking(false)
-  }
+  const ticks = useTicks(target, seen?.fields ?? [])
   const isFilled = (kind === 'cell' || kind === 'once') && seen?.found !== 0
   return (
     <div class="entries">
@@ -94,29 +80,19 @@ export function Entries({ target, canWrite, now }: EntriesProps): VNode {
           placeholder="Find any of these words"
           label="Find entries that have one of these words"
           value={find}
+          listing={seen}
           onInput={setFind}
         />
-        {chosen.size > 0 && (
-          <button disabled={isAsking || isPending} onClick={() => setAsking(true)}>
-            Remove {chosen.size}
-          </button>
-        )}
+        {ticks.button}
         {canWrite && !isFilled && (
-          <button disabled={isAdding} onClick={() => setAdding(true)}>
+          <Button isBlocked={isAdding} onClick={() => setAdding(true)}>
             Add
-          </button>
+          </Button>
         )}
       </div>
-      {isAsking && (
-        <Confirmation
-          question={`Remove ${count} from ${name} for good?`}
-          names={Array.from(chosen.keys(), inlineText)}
-          onKeep={() => setAsking(false)}
-          onRemove={removeChosen}
-        />
-      )}
-      {isAdding && <Editor target={target} onDone={() => setAdding(false)} />}
-      <Problem text={problem} />
+      {ticks.question}
+      {isAdding && <Editor target={target} types={seen?.types ?? {}} onDone={() => setAdding(false)} />}
+      <Problem text={ticks.problem} />
       <Contact live={live} things="entries" />
       {contact === 'live' && seen?.found === 0 && <p class="empty">{find === '' ? 'It is empty.' : 'No entry has any of these words.'}</p>}
       {seen !== undefined && (
@@ -125,10 +101,14 @@ export function Entries({ target, canWrite, now }: EntriesProps): VNode {
           seen={seen}
           now={now}
           opened={opened}
-          details={opened && <Details key={opening} target={target} opened={opened} canWrite={canWrite} onDone={() => open('')} />}
-          onOpen={open}
-          chosen={canWrite && hasKeys(kind) ? chosen : undefined}
-          onChoose={toggle}
+          details={
+            opened && (
+              <Details key={opening} target={withCommand(target, live)} opened={opened} canWrite={canWrite} onDone={() => open('')} />
+            )
+          }
+          onOpen={(key) => mayDiscard('opened') && open(key)}
+          chosen={canWrite && hasKeys(kind) ? ticks.chosen : undefined}
+          onChoose={ticks.toggle}
         />
       )}
       <MoreRows limit={limit} total={seen?.found ?? 0} onLimit={setLimit} />
@@ -142,7 +122,7 @@ interface DetailsProps extends Pick<EntriesProps, 'target' | 'canWrite'> {
 }
 
 function Details({ target, opened, canWrite, onDone }: DetailsProps): VNode {
-  if (canWrite && !opened.original.some(isCut)) return <Editor target={target} opened={opened} onDone={onDone} />
+  if (canWrite && !opened.original.some(isCut)) return <Editor target={target} types={opened.among.types} opened={opened} onDone={onDone} />
   const row = opened.current ?? opened.original
   const value = row.at(-1) ?? '""'
   return (

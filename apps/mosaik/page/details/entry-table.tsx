@@ -121,7 +121,9 @@ export function EntryTable({ kind, seen, now, opened, details, onOpen, chosen, o
           )}
         </tr>
       </thead>
-      <MovingRows>{lines.flatMap((line) => (line.isOpen ? [rowOf(line), detailsRow] : [rowOf(line)]))}</MovingRows>
+      <MovingRows onClose={opened && (() => onOpen(''))}>
+        {lines.flatMap((line) => (line.isOpen ? [rowOf(line), detailsRow] : [rowOf(line)]))}
+      </MovingRows>
     </table>
   )
 }

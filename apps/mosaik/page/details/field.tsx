@@ -39,7 +39,7 @@ export function Field({ name, draft, isFirst, isReadOnly, onChange }: FieldProps
           aria-label={`type of the ${name}`}
           disabled={isReadOnly}
           value={draft.type}
-          onChange={(event) => onChange({ ...draft, type: event.currentTarget.value as DraftType })}
+          onChange={(event) => onChange({ text: draft.text, type: event.currentTarget.value as DraftType })}
         >
           {DRAFT_TYPES.map((type) => (
             <option key={type}>{type}</option>

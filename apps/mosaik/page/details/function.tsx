@@ -2,6 +2,7 @@ import type { VNode } from 'preact'
 import type { CallEdge, FunctionEnd } from '../../src/monitor/index.ts'
 import type { PageFunction, PageState } from '../../src/ui/types.ts'
 import { formatCount, formatLatency, formatList } from '../../src/terminal/units.ts'
+import { troubleOfFunction } from '../health.ts'
 import { DetailsLink, Failures, StatusLabel } from '../parts.tsx'
 import { Rates } from '../rates.tsx'
 import { Cause, FactList, Sheet } from './sheet.tsx'
@@ -10,9 +11,9 @@ import { Cause, FactList, Sheet } from './sheet.tsx'
 const MAX_ROWS = 50
 
 export function FunctionDetails({ state, page }: { readonly state: PageFunction; readonly page: PageState }): VNode {
-  const { id, handlers, edges, rate, total, latency, isIdempotent, isFailing } = state
+  const { id, handlers, edges, rate, total, latency, isIdempotent } = state
   const notice = page.notices.find(({ about }) => about.kind === 'function' && about.id === id)
-  const trouble = handlers.length === 0 ? 'no handler' : isFailing ? 'failing' : undefined
+  const trouble = troubleOfFunction(state)
   const tone = trouble === undefined ? 'good' : notice?.severity === 'critical' ? 'bad' : 'warn'
   const errors = Object.entries(total?.errors ?? {}).toSorted(([, a], [, b]) => b - a)
   const unlinked = state.callers.filter(({ peerId }) => !edges.some(({ from }) => from === peerId))

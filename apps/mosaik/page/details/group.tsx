@@ -1,10 +1,11 @@
 import type { VNode } from 'preact'
-import { describeEntries, describeRules, groupAdvice } from '../../src/monitor/advice.ts'
+import { describeEntries, describeRules, urgentAdvice } from '../../src/monitor/advice.ts'
 import type { GroupState, MemberState } from '../../src/monitor/index.ts'
+import { withNames } from '../../src/monitor/observed-node.ts'
 import type { PageState } from '../../src/ui/types.ts'
-import { formatCount, formatDuration } from '../../src/terminal/units.ts'
+import { formatCount } from '../../src/terminal/units.ts'
 import { groupStatus } from '../health.ts'
-import { DetailsLink, displayName, HealthLabel, StatusLabel } from '../parts.tsx'
+import { DetailsLink, displayName, HealthLabel, StatusLabel, Unreachable } from '../parts.tsx'
 import { TimelineList } from '../timeline.tsx'
 import { usageFacts } from '../usage.tsx'
 import { ClientTable } from './clients.tsx'
@@ -15,7 +16,7 @@ const MOST = 100
 export function GroupDetails({ group, page }: { readonly group: GroupState; readonly page: PageState }): VNode {
   const { id, kind, term, voters, members, missing } = group
   const { tone } = groupStatus(group)
-  const advice = groupAdvice(group, page.now)
+  const advice = urgentAdvice(group, page.now)
   const rules = describeRules(group)
   const collection = page.collections.find((each) => each.group === id && each.database === undefined)
   const database = page.databases.find((each) => each.group === id)
@@ -41,7 +42,12 @@ export function GroupDetails({ group, page }: { readonly group: GroupState; read
             </DetailsLink>
           ),
           ...(database && usageFacts(database)),
-          Waiting: missing,
+          Waiting: missing && (
+            <details>
+              <summary>What a member reports</summary>
+              {withNames(missing, members)}
+            </details>
+          ),
         }}
       />
       <table>
@@ -89,12 +95,7 @@ function marginOf({ health, voters, mayLose }: GroupState): string | undefined {
 }
 
 function roleOf({ standing, isLeader, isReachable, missingSince }: MemberState, now: number): VNode {
-  if (!isReachable)
-    return (
-      <StatusLabel tone="bad">
-        {missingSince === undefined ? 'unreachable' : `unreachable for ${formatDuration(now - missingSince)}`}
-      </StatusLabel>
-    )
+  if (!isReachable) return <Unreachable ms={missingSince === undefined ? undefined : now - missingSince} />
   if (isLeader) return <StatusLabel tone="good">leader</StatusLabel>
   if (standing === 'apart') return <StatusLabel tone="warn">not connected to the leader</StatusLabel>
   return <StatusLabel tone={standing === 'voter' ? 'good' : 'quiet'}>{standing}</StatusLabel>

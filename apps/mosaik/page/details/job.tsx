@@ -3,8 +3,10 @@ import { useState } from 'preact/hooks'
 import { formatDate } from '../../src/terminal/units.ts'
 import { isCut } from '../../src/ui/display.ts'
 import type { JobEdit, JobRow, PageState } from '../../src/ui/types.ts'
+import { Button } from '../button.tsx'
 import { inlineText } from '../json.ts'
 import { Problem, reveal, useWriter } from '../writes.tsx'
+import { Confirmation } from './confirmation.tsx'
 import { NodeLink } from './coordination.tsx'
 import { CutNote, Value } from './rows.tsx'
 import { FactList } from './sheet.tsx'
@@ -19,15 +21,24 @@ interface JobProps {
   readonly onDone: () => void
 }
 
-/** Shows a job live. Each write is compared with the job as it was opened. */
+/** Shows a job live. Each write is compared with the job as it was displayed when the user pressed its button. */
 export function Job({ target: { group, name, command }, page, job, isGone, onDone }: JobProps): VNode {
   const { id, state, attempt, worker, progress, error, data, result } = job
   const [old] = useState(job)
-  const [isRetried, setRetried] = useState(false)
-  const { isPending, isArmed, problem, send } = useWriter()
-  const change = (action: JobEdit['action'], title: string, then: () => void): void =>
-    send({ path: 'api/job', body: { group, action, id, state: old.state, stamp: old.stamp } satisfies JobEdit, title }, then)
-  const note = isPending ? undefined : noteOn(old, isGone ? undefined : job, isRetried)
+  /** The job as it was when the user last retried it, or asked to remove it. */
+  const [retried, setRetried] = useState<JobRow>()
+  const [asked, ask] = useState<JobRow>()
+  const { isPending, isArmed, problem, mayHaveWritten, send } = useWriter()
+  const change = (action: JobEdit['action'], shown: JobRow, title: string, then: () => void): void =>
+    send({ path: 'api/job', body: { group, action, id, state: shown.state, stamp: shown.stamp } satisfies JobEdit, title }, then)
+  const retry = (): void => change('retry', job, `Retrying ${id} in ${name}`, () => setRetried(job))
+  const remove = (shown: JobRow): void => {
+    ask(undefined)
+    change('remove', shown, `Removing ${id} from ${name}`, onDone)
+  }
+  // Right after a retry, the rows may still have the job as it was before.
+  const isBlocked = !isArmed || asked !== undefined || (retried !== undefined && isSame(retried, job))
+  const note = isPending || mayHaveWritten ? undefined : noteOn(retried ?? old, isGone ? undefined : job, retried !== undefined)
   return (
     <div class="editor">
       <FactList
@@ -47,18 +58,25 @@ export function Job({ target: { group, name, command }, page, job, isGone, onDon
       {result !== undefined && isCut(result) && !isCut(data) && <CutNote command={command} />}
       <Value json={data} command={command} />
       {job.stack !== undefined && <pre class="stack">{job.stack}</pre>}
-      {page.canWrite && !isRetried && (
+      {page.canWrite && !isGone && (
         <div class="tools">
-          {old.state === 'failed' && (
-            <button class="main" disabled={!isArmed} onClick={() => change('retry', `Retrying ${id} in ${name}`, () => setRetried(true))}>
+          {state === 'failed' && (
+            <Button class="main" isBlocked={isBlocked} onClick={retry}>
               Retry
-            </button>
+            </Button>
           )}
           {isPending && <span role="status">Writing …</span>}
-          <button class="bad" disabled={!isArmed} onClick={() => change('remove', `Removing ${id} from ${name}`, onDone)}>
-            {old.state === 'active' ? 'Cancel and remove' : 'Remove'}
-          </button>
+          <Button class="bad" isBlocked={isBlocked} onClick={() => ask(job)}>
+            {state === 'active' ? 'Cancel and remove' : 'Remove'}
+          </Button>
         </div>
+      )}
+      {asked !== undefined && (
+        <Confirmation
+          question={`Remove the ${asked.state} job ${id} from ${name} for good?`}
+          onKeep={() => ask(undefined)}
+          onRemove={() => remove(asked)}
+        />
       )}
       <Problem text={problem} />
       {note !== undefined && (
@@ -70,9 +88,13 @@ export function Job({ target: { group, name, command }, page, job, isGone, onDon
   )
 }
 
-/** Says what has happened to a job since it was opened. `now` is undefined if the job is gone. */
+function isSame(a: JobRow, b: JobRow): boolean {
+  return a.state === b.state && a.stamp === b.stamp
+}
+
+/** Says what has happened to a job since it was opened or retried. `now` is undefined if the job is gone. */
 function noteOn(old: JobRow, now: JobRow | undefined, isRetried: boolean): string | undefined {
-  if (now?.state === old.state && now.stamp === old.stamp) return isRetried ? 'You have retried this job.' : undefined
+  if (now !== undefined && isSame(old, now)) return isRetried ? 'You have retried this job.' : undefined
   const past = isRetried ? 'You have retried this job' : `This job was ${old.state} when you opened it`
   if (now === undefined) return `${past}. It is no longer in the queue.`
   return `${past}. It is now ${now.state}${now.state === old.state ? ' again' : ''}.`

@@ -9,7 +9,7 @@ import { MAX_PARAM, useParam } from '../route.ts'
 import { Job } from './job.tsx'
 import { QueueActions } from './queue-actions.tsx'
 import { Contact, DetailsRow, FIRST_ROWS, MoreRows, MovingRows, SearchField } from './rows.tsx'
-import type { Target } from './target.ts'
+import { type Target, withCommand } from './target.ts'
 
 interface JobsProps {
   readonly target: Target
@@ -52,7 +52,7 @@ export function Jobs({ target, page, first }: JobsProps): VNode {
   const query = new URLSearchParams({ group: target.group, state, id: sought, limit: String(limit), ...(isLookedUp && { open: id }) })
   const live = useLive<JobRows>(`api/jobs?${query}`, 'jobs')
   const opened = useOpenedJob(id, live)
-  const { counts, jobs = [], isPaused } = live.value ?? {}
+  const { counts, jobs = [], found = 0, isPaused } = live.value ?? {}
   const total = find === '' && sought === '' ? (counts?.[state] ?? 0) : 0
   const choose = (chosen: JobRow['state']): void => {
     setTab(chosen)
@@ -74,7 +74,13 @@ export function Jobs({ target, page, first }: JobsProps): VNode {
         ))}
       </div>
       <div class="tools">
-        <SearchField placeholder="Find a job by its id" label="Find a job by its id" value={find} onInput={setFind} />
+        <SearchField
+          placeholder="Find a job by its id"
+          label="Find the jobs whose ids contain this text"
+          value={find}
+          listing={live.value}
+          onInput={setFind}
+        />
       </div>
       {page.canWrite && isPaused !== undefined && (
         <QueueActions
@@ -88,10 +94,10 @@ export function Jobs({ target, page, first }: JobsProps): VNode {
       )}
       <Contact live={live} things="jobs" />
       {live.contact === 'live' && jobs.length === 0 && (
-        <p class="empty">{find === '' ? `No job is in the state ${state}.` : 'No job has this id.'}</p>
+        <p class="empty">{find === '' ? `No job is in the state ${state}.` : 'No id contains this text.'}</p>
       )}
-      <JobTable target={target} page={page} jobs={jobs} opened={opened} onOpen={onOpen} />
-      <MoreRows limit={limit} total={total} onLimit={setLimit} />
+      <JobTable target={withCommand(target, live)} page={page} jobs={jobs} opened={opened} onOpen={onOpen} />
+      <MoreRows limit={limit} total={found} onLimit={setLimit} />
     </div>
   )
 }
@@ -135,7 +141,7 @@ function JobTable({ target, page, jobs, opened, onOpen }: JobTableProps): VNode 
           <th scope="col">{showsErrors ? 'error' : 'data'}</th>
         </tr>
       </thead>
-      <MovingRows>{shown.flatMap(rowsOf)}</MovingRows>
+      <MovingRows onClose={opened && (() => onOpen(''))}>{shown.flatMap(rowsOf)}</MovingRows>
     </table>
   )
 }

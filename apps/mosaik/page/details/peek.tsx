@@ -1,6 +1,7 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { isCut, MAX_TEXT } from '../../src/ui/display.ts'
+import { Button } from '../button.tsx'
 import { inlineText } from '../json.ts'
 import { useLive } from '../live.ts'
 import { Value } from './rows.tsx'
@@ -27,9 +28,9 @@ export function Peek({ id, command }: { readonly id: string; readonly command: s
   return (
     <div class="peek">
       <div class="tools">
-        <button disabled={round > 0 && !isOver} onClick={() => setRound(round + 1)}>
+        <Button isBlocked={round > 0 && !isOver} onClick={() => setRound(round + 1)}>
           {round === 0 ? 'Look at ten items' : 'Next ten'}
-        </button>
+        </Button>
         {round > 0 && !isOver && <span role="status">{items.length} of 10 …</span>}
         {message !== undefined && <span role="alert">{message}</span>}
       </div>

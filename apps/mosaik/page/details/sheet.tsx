@@ -1,5 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact'
 import type { PageState } from '../../src/ui/types.ts'
+import { noticesOf } from '../notices.ts'
 import { HOME } from '../route.ts'
 import type { Selection } from '../route.ts'
 
@@ -46,7 +47,7 @@ export function FactList({ facts }: { readonly facts: Readonly<Record<string, Co
 
 /** Shows the alert about this node, group or stream, if there is one. */
 export function Cause({ page, kind, id }: { readonly page: PageState } & Selection): VNode | null {
-  const notice = page.notices.find(({ about }) => about.kind === kind && about.id === id)
+  const notice = noticesOf(page).find(({ about }) => about.kind === kind && about.id === id)
   if (notice === undefined) return null
   return (
     <p class={`cause ${notice.severity}`}>

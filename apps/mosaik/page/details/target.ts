@@ -1,5 +1,6 @@
 import { referenceOf } from '../../src/monitor/collections.ts'
-import type { PageCollection } from '../../src/ui/types.ts'
+import type { Listing, PageCollection } from '../../src/ui/types.ts'
+import type { Live } from '../live.ts'
 import { displayName } from '../parts.tsx'
 
 /** The collection that a panel reads and writes. */
@@ -10,6 +11,12 @@ export interface Target {
   readonly name: string
   /** The command that prints one of its values in full. */
   readonly command: string
+}
+
+/** Returns the target with the command for the opened entry or job, once the server has sent it. */
+export function withCommand(target: Target, { value, contact }: Live<Listing>): Target {
+  // While the page waits, the value is still that of the entry which was open before.
+  return contact === 'waiting' || value?.command === undefined ? target : { ...target, command: value.command }
 }
 
 export function targetOf(collection: PageCollection): Target {

@@ -1,4 +1,5 @@
 import type { PeerId } from '@mosaik/core'
+import { routeOf } from '../../src/monitor/streams.ts'
 import type { PageState } from '../../src/ui/types.ts'
 
 /**
@@ -21,8 +22,15 @@ export interface Conduit {
 
 export function conduitsOf({ streams, functions }: Pick<PageState, 'streams' | 'functions'>): readonly Conduit[] {
   return [
-    ...streams.map((stream): Conduit => ({ ...stream, kind: 'stream' })),
-    ...functions.map(({ id, callers, handlers, total, edges, isFailing }): Conduit => ({
+    ...streams.map((stream): Conduit => ({
+      ...stream,
+      kind: 'stream',
+      edges: stream.edges.map((edge) => ({
+        ...edge,
+        rate: edge.rate && { items: edge.rate.items, dropped: stream.recent?.routes[routeOf(edge)] ?? edge.rate.dropped },
+      })),
+    })),
+    ...functions.map(({ id, callers, handlers, total, edges, isFailing, recent }): Conduit => ({
       kind: 'function',
       id,
       producers: callers,
@@ -32,7 +40,7 @@ export function conduitsOf({ streams, functions }: Pick<PageState, 'streams' | '
         from,
         to,
         isConnected: true,
-        rate: rate && { items: rate.calls, dropped: isFailing ? rate.failed : 0 },
+        rate: rate && { items: rate.calls, dropped: isFailing ? (recent?.routes[routeOf({ from, to })] ?? rate.failed) : 0 },
       })),
     })),
   ]

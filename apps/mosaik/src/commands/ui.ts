@@ -3,7 +3,7 @@ import type { CollectionKind } from '@mosaik/collections/internal'
 import { type Clock, sleep, type Watch } from '@mosaik/core'
 import { secretOfTexts } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
-import { connectToNetwork } from '../connect.ts'
+import { startCliNode, waitForPeers, withMonitor } from '../connect.ts'
 import { accessible, withFullName } from '../data/collections/find.ts'
 import { auditedOf, declare } from '../data/audit.ts'
 import { homeOf, openFound } from '../data/collections/open.ts'
@@ -39,8 +39,13 @@ export const ui: ProgramCommand<UiFlags> = {
   ],
   async main(run) {
     const { options, output, signal, logger } = run
-    using client = await connectToNetwork(run, 'watching')
-    const { network, monitor } = client
+    const network = await startCliNode(run, 'watching')
+    using client = withMonitor(network, logger, { isWatched: true })
+    const { monitor } = client
+    // The page is most useful in an outage, so it does not wait for a node.
+    void waitForPeers(network, run).catch((error: Error) => {
+      if (!signal.aborted) logger.warn('the page keeps waiting: %s', error.message)
+    })
     const { clock } = network.discovery.endpoint
     const { overview } = monitor
     await using cache = createCollectionCache({
@@ -60,7 +65,7 @@ export const ui: ProgramCommand<UiFlags> = {
     })
     const trends = createTrends()
     const view = { network: options.networkId ?? '', canWrite: options.write, overview, trends, clock }
-    const [shown, done] = [overviewHandlers(view), networkHandlers({ network, overview, cache })]
+    const [shown, done] = [overviewHandlers(view), networkHandlers({ network, networkName: view.network, overview, cache })]
     const handlers = { events: { ...shown.events, ...done.events }, values: shown.values, writes: done.writes }
     const isPrivileged = Boolean(secretOfTexts(options.networkSecretText, options.previousNetworkSecretText)) || client.setup !== undefined
     const { host, port } = options

@@ -1,11 +1,12 @@
 // The live page imports this file, so it must import nothing that needs Node.
 import { formatCount, formatDuration, formatList, plural } from '../terminal/units.ts'
+import { withNames } from './observed-node.ts'
 import type { GroupState, HolderState, MemberState, SideState } from './types.ts'
 
 /** Lag in log entries above which a voter counts as slow rather than briefly behind. */
 const FAR_BEHIND = 10_000
 /** Smallest number of voters that tolerates one failure. */
-const MIN_SAFE_VOTERS = 3
+export const MIN_SAFE_VOTERS = 3
 /** Maximum number of different reasons that the advice on one group quotes. */
 const MAX_QUOTED = 4
 const ORIGINS = { founded: 'founded', recovered: 'recovered by recover()', restored: 'restored from a backup' } as const
@@ -20,51 +21,94 @@ export function describeSide({ lineage, members, commands, origin, foundedAgo, h
   return `lineage ${lineage.slice(0, 10)} ${state} on ${namesOf(members)}: ${plural(commands, 'command')}, ${ORIGINS[origin]}${age}`
 }
 
+interface Advice {
+  /** What the group's nodes say about its trouble. */
+  readonly reasons: readonly string[]
+  /** What to do, the most urgent step first. */
+  readonly steps: readonly string[]
+}
+
 /**
- * Returns sentences that describe a group's problems and their remedies, the most urgent first. A healthy group has
- * none. The sentences contain names that users chose.
+ * Returns sentences that describe a group's problems, and then their remedies. A healthy group has none. The sentences
+ * contain names that users chose.
  *
  * @param now current time, ms since the epoch
  */
 export function groupAdvice(group: GroupState, now: number): readonly string[] {
+  const { reasons, steps } = adviceOn(group, now)
+  return [...reasons, ...steps]
+}
+
+/** Returns the same advice for a reader in a hurry: the first step, the reasons in short, and then the other steps. */
+export function urgentAdvice(group: GroupState, now: number): readonly string[] {
+  const { voters, missing } = group
+  // A member's own account of missing voters has more figures than the reader needs to start them again.
+  const isSimple =
+    missing !== undefined && voters.up < voters.needed && missingVoters(group).some((each) => absenceOf(each, group) === 'gone')
+  const cause = `only ${voters.up} of ${voters.total} voters ${voters.up === 1 ? 'is' : 'are'} up, and ${voters.needed} are needed`
+  const holders = group.holders.map((each) => (each.state !== 'failed' && each.reason === missing ? { ...each, reason: cause } : each))
+  const { reasons, steps } = adviceOn(isSimple ? { ...group, missing: cause, holders } : group, now)
+  const [first, ...others] = [...stepsForNodes(group), ...steps]
+  if (first === undefined && reasons.length === 0) return []
+  const fallback = "Check the logs of the group's nodes if this lasts."
+  return [first ?? fallback, ...reasons, ...others].map((line) => withNames(line, group.members))
+}
+
+/** Returns the first step for a group that has failed or is full. The reason that its node gives has the details. */
+function stepsForNodes({ holders }: GroupState): readonly string[] {
+  const failed = holders.filter(({ state }) => state === 'failed').map(({ node }) => node)
+  if (failed.length > 0) return [`Read the log of ${formatList(failed)}.`]
+  return holders.some(({ state }) => state === 'full') ? ['Remove data, or add memory or disk space.'] : []
+}
+
+function adviceOn(group: GroupState, now: number): Advice {
   const { health, members, rivals, voters, conflict } = group
   // The usual remedies would mislead: no firewall keeps the sides apart, and a recovery would add a third.
-  if (conflict !== undefined) return [`Each side has commands of its own: ${conflict.map(describeSide).join('; ')}.`, ENDING_A_CONFLICT]
-  const { explained = [], notOpen = [], gone = [], cutOff = [] } = Object.groupBy(missingVoters(group), (each) => absenceOf(each, group))
+  if (conflict !== undefined)
+    return { reasons: [`Each side has commands of its own: ${conflict.map(describeSide).join('; ')}.`], steps: [ENDING_A_CONFLICT] }
+  const absent = Object.groupBy(missingVoters(group), (each) => absenceOf(each, group))
+  const { explained = [], notOpen = [], starting = [], gone = [], cutOff = [] } = absent
   const learners = members.filter(({ standing, isReachable }) => standing === 'learner' && isReachable)
   const { told = [], apart = [] } = Object.groupBy(
     members.filter(({ standing }) => standing === 'apart'),
     (each) => (reasonOf(each, group) === undefined ? 'apart' : 'told'),
   )
   const slow = members.filter(({ standing, lag }) => standing === 'voter' && (lag ?? 0) > FAR_BEHIND)
-  const advice = [...unknownAdvice(group), ...ownReasons(group, [...explained, ...told]), ...notOpen.map(describeNotOpen)]
+  const reasons = [...ownReasons(group, [...explained, ...told]), ...notOpen.map(describeNotOpen)]
+  const steps = [...unknownAdvice(group)]
   if (health === 'unopened')
-    advice.push('No node has it open. If a release has changed a key, secret or version, the earlier data is here.')
+    steps.push('Check whether a release has changed a key, secret or version. No node has this group open, and its earlier data is here.')
   if (health === 'at-risk' && learners.length > 0) {
-    advice.push(`Wait for ${namesOf(learners)} to get a vote: a learner must catch up first, and needs a disk if the voters have one.`)
+    steps.push(`Wait for ${namesOf(learners)} to get a vote: a learner must catch up first, and needs a disk if the voters have one.`)
   }
-  if (gone.length > 0) advice.push(`Start ${namesOf(gone)} again${sinceOf(gone, now)}.`)
+  if (gone.length > 0) steps.push(`Start ${namesOf(gone)} again${sinceOf(gone, now)}.`)
+  if (starting.length > 0) steps.push(`Wait for ${namesOf(starting)} to finish starting.`)
   if (cutOff.length > 0)
-    advice.push(`Check for a firewall or an expired ticket: the other members cannot reach ${namesOf(cutOff)}, but this node can.`)
+    steps.push(`Check for a firewall or an expired ticket: the other members cannot reach ${namesOf(cutOff)}, but this node can.`)
   if (health === 'stopped' && group.isStalled !== true && gone.length > 0) {
-    const secret = group.kind === 'group' ? ' --group-secret TEXT' : ''
-    advice.push(
-      `Check that their volumes are mounted. If their disks are lost for good, start replacements with empty data directories, and then run: mosaik group NAME recover${secret}. Writes that only those disks had are then lost. If such a disk turns up later, move its data directory away. docs/lost-disks.md has the steps.`,
+    steps.push(
+      `Check that their volumes are mounted. If their disks are lost for good, start replacements with empty data directories, and then run: ${recoverCommand(group)}. Writes that only those disks had are then lost. If such a disk turns up later, move its data directory away. docs/lost-disks.md has the steps.`,
     )
   }
-  if (health === 'at-risk' && learners.length + explained.length + notOpen.length + told.length === 0) {
-    advice.push(
+  if (health === 'at-risk' && learners.length + explained.length + notOpen.length + starting.length + told.length === 0) {
+    steps.push(
       gone.length + cutOff.length > 0
         ? 'Or start the program on another machine: a new member replaces a lost voter.'
         : `Start the program on ${voters.total === 1 ? 'two more machines' : 'another machine'}: with three voters one may fail.`,
     )
   }
   if (rivals.length > 0)
-    advice.push('Two leaders have separate lineages. The lineages merge as soon as members of both can connect: check the firewalls.')
+    steps.push('Check the firewalls. Two leaders have separate lineages, which merge as soon as members of both can connect.')
   if (apart.length > 0)
-    advice.push(`${namesOf(apart)} is in the group but has no connection to the leader: check for a firewall or an expired ticket.`)
-  if (slow.length > 0) advice.push(`${namesOf(slow)} is far behind: check its disk, its CPU and its link.`)
-  return advice
+    steps.push(`Check for a firewall or an expired ticket: ${namesOf(apart)} is in the group but has no connection to the leader.`)
+  if (slow.length > 0) steps.push(`Check the disk, the CPU and the link of ${namesOf(slow)}, which is far behind.`)
+  return { reasons, steps }
+}
+
+/** Users paste the command into a shell, so it has the group's id unless the name is a plain word. */
+function recoverCommand({ id, name, kind }: GroupState): string {
+  const word = name !== undefined && /^\w[\w./:-]*$/.test(name) ? name : id.slice(0, 10)
+  return `mosaik group ${word} recover${kind === 'group' ? ' --group-secret TEXT' : ''}`
 }
 
 /** Says why no member serves a group, in the words of its nodes. Undefined if it has a leader, or if no node says. */
@@ -82,9 +126,15 @@ export function needsAttention({ health, rivals }: GroupState): boolean {
   return health !== 'ok' || rivals.length > 0
 }
 
-function unknownAdvice({ health, members, isUnchecked }: GroupState): readonly string[] {
+/** Whether one of the group's voters is unreachable. A large group may still tolerate another failure. */
+export function lacksVoter({ voters }: GroupState): boolean {
+  return voters.up < voters.total
+}
+
+function unknownAdvice({ health, members, isUnchecked, isStarting }: GroupState): readonly string[] {
   if (health !== 'unknown') return []
   if (members.length > 0 && members.every(({ isReachable }) => !isReachable)) return [`Start ${namesOf(members)} again.`]
+  if (isStarting) return [`Wait for ${namesOf(members.filter(({ isReachable }) => isReachable))} to open it and report on it.`]
   const option = 'A node without createNetwork or createNode sends reports only if it calls createInspector.'
   return [
     isUnchecked
@@ -129,9 +179,10 @@ function reasonOf({ peerId }: MemberState, { holders }: GroupState): string | un
   return holders.find((holder) => holder.peerId === peerId && holder.role === 'member' && holder.state !== 'full')?.reason
 }
 
-function absenceOf(member: MemberState, group: GroupState): 'explained' | 'notOpen' | 'gone' | 'cutOff' {
+function absenceOf(member: MemberState, group: GroupState): 'explained' | 'notOpen' | 'starting' | 'gone' | 'cutOff' {
   if (reasonOf(member, group) !== undefined) return 'explained'
   if (member.notOpen !== undefined) return 'notOpen'
+  if (member.isStarting === true) return 'starting'
   // A member that has reported its store is running.
   return member.isDurable === undefined ? 'gone' : 'cutOff'
 }
@@ -162,7 +213,9 @@ function namesOf(members: readonly { readonly name: string }[]): string {
 
 function sinceOf(members: readonly MemberState[], now: number): string {
   const since = members.flatMap(({ missingSince }) => missingSince ?? [])
-  return since.length === 0 ? '' : ` (missing for ${formatDuration(now - Math.min(...since))})`
+  if (since.length === 0) return ''
+  const longest = formatDuration(now - Math.min(...since))
+  return ` (missing for ${longest === formatDuration(now - Math.max(...since)) ? '' : 'up to '}${longest})`
 }
 
 /** Counts a group's entries. A member that restarts without a leader does not know how many of its entries are committed. */

@@ -1,12 +1,13 @@
-import { shortId } from '@mosaik/core'
-import { formatBytes, formatCount, formatDuration, formatList, plural } from '../terminal/units.ts'
-import { groupAdvice, isCritical, needsAttention } from './advice.ts'
+import { type PeerId, shortId } from '@mosaik/core'
+import { formatCount, formatDuration, formatList, plural } from '../terminal/units.ts'
+import { isCritical, lacksVoter, needsAttention, urgentAdvice } from './advice.ts'
 import { troubleOfClient } from './clients.ts'
-import { functionTitle, isInTrouble } from './functions.ts'
+import { failedShare, failuresByCode, functionTitle, isInTrouble } from './functions.ts'
+import { commonest } from './recent-failures.ts'
 import { diskFindings, storeFindings } from './stores.ts'
-import { isDropping } from './streams.ts'
+import { droppedPerSecond, isDropping, remedyForLoss } from './streams.ts'
 import { referenceOf } from './collections.ts'
-import type { CollectionState, FunctionState, GroupState, MemberState, NodeState, Overview, StreamEdge, StreamState } from './types.ts'
+import type { CollectionState, FunctionState, GroupState, MemberState, NodeState, Overview, RecentFailures, StreamState } from './types.ts'
 
 /**
  * A problem that an operator should know about. `title` and `text` may contain names that users chose, so treat them as
@@ -19,37 +20,45 @@ export interface Alert {
   readonly severity: 'critical' | 'warning'
   readonly about: { readonly kind: 'node' | 'group' | 'stream' | 'function' | 'collection'; readonly id: string }
   readonly title: string
-  /** The cause and the remedy. */
+  /** What to do, and then the cause. */
   readonly text: string
+  /** The nodes whose reports are the only sign of the problem. Missing if the catalog or other nodes show it too. */
+  readonly witnesses?: readonly PeerId[]
 }
 
 /** Maximum number of unreachable nodes that get individual alerts. If more are unreachable, they share one alert. */
 const NODES_NAMED = 3
 /** Maximum number of sentences of advice in a group's alert. The detail view of the group shows all its advice. */
 const ADVICE = 2
-/**
- * Threshold for blaming a slow consumer. If its queue is fuller than this fraction, the consuming application counts as
- * too slow.
- */
-const FULL = 0.5
+/** Age from which an alert says when the latest call failed, or the latest item was lost, ms. */
+const NOTABLE_AGE_MS = 15_000
 /** Maximum number of functions that get an alert. The list of functions shows all that need attention first. */
 const FUNCTIONS_NAMED = 10
 /** Maximum number of queues that get an alert, those with the most failed jobs first. */
 const QUEUES_NAMED = 10
 
-/** Returns the alerts at `now` (ms since the epoch), the most severe first. */
-export function listAlerts(overview: Overview, now: number): readonly Alert[] {
-  const inNeed = overview.groups.filter(needsAttention)
+/**
+ * Returns the alerts at `now` (ms since the epoch), the most severe first. An alert of `before` stays while all its
+ * witnesses run but fail to report, because nothing then shows that its cause has ended.
+ */
+export function listAlerts(overview: Overview, now: number, before: readonly Alert[] = []): readonly Alert[] {
+  // A group that can spare its missing voter is covered by the alert about that node.
+  const inNeed = overview.groups.filter((group) => needsAttention(group) || (!lacksVoter(group) && urgentAdvice(group, now).length > 0))
+  const silent = new Set(overview.nodes.filter(({ problem, status }) => status === 'silent' && problem).map(({ peerId }) => peerId))
   const named = new Set(inNeed.flatMap(({ members }) => members.filter(isAbsent).map(({ peerId }) => peerId)))
   const gone = overview.nodes.filter(({ status, isVisitor, peerId }) => status === 'unreachable' && !isVisitor && !named.has(peerId))
   const alerts = [
     ...groupAlerts(inNeed, now),
-    ...overview.streams.filter(isDropping).map((stream) => streamAlert(stream)),
-    ...overview.functions.filter(isInTrouble).slice(0, FUNCTIONS_NAMED).map(functionAlert),
+    ...overview.streams.filter(isDropping).map((stream) => streamAlert(stream, now)),
+    ...overview.functions
+      .filter(isInTrouble)
+      .slice(0, FUNCTIONS_NAMED)
+      .map((state) => functionAlert(state, now)),
     ...nodeAlerts(gone, overview.groups, now),
     ...storageAlerts(overview),
     ...clientAlerts(overview),
     ...failedJobAlerts(overview.collections),
+    ...before.filter(({ witnesses = [] }) => witnesses.length > 0 && witnesses.every((peer) => silent.has(peer))),
   ]
   return alerts.toSorted((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'))
 }
@@ -63,7 +72,7 @@ function isAbsent({ isReachable, standing }: MemberState): boolean {
  * several groups.
  */
 function groupAlerts(groups: readonly GroupState[], now: number): readonly Alert[] {
-  const told = groups.map((group) => ({ group, text: groupAdvice(group, now).slice(0, ADVICE).join(' ') }))
+  const told = groups.map((group) => ({ group, text: urgentAdvice(group, now).slice(0, ADVICE).join(' ') }))
   const alike = Map.groupBy(told, ({ group, text }) => `${group.health} ${isCritical(group)} ${text}`)
   return Array.from(alike.values(), ([first, ...others]) => {
     const { group, text } = first as (typeof told)[number]
@@ -73,13 +82,14 @@ function groupAlerts(groups: readonly GroupState[], now: number): readonly Alert
   })
 }
 
-function troubleOf(who: string, { health, rivals, conflict }: GroupState): string {
+function troubleOf(who: string, { health, rivals, conflict, isStarting }: GroupState): string {
   if (conflict !== undefined) return `A conflict in ${who}`
   if (health === 'stopped') return `${who} cannot be written to`
   if (health === 'failed') return `A failure in ${who}`
   if (health === 'full') return `${who} cannot take new data`
-  if (health === 'unknown') return `${who} could not be checked`
-  return rivals.length > 0 ? `Two leaders in ${who}` : `${who} cannot afford to lose another member`
+  if (health === 'unknown') return isStarting ? `${who} has no leader yet` : `${who} could not be checked`
+  if (rivals.length > 0) return `Two leaders in ${who}`
+  return health === 'ok' ? `A member of ${who} does not keep up` : `${who} cannot afford to lose another member`
 }
 
 /** Returns the alerts for disks that are short of room, and for stores that nothing has opened. */
@@ -87,14 +97,15 @@ function storageAlerts(overview: Overview): readonly Alert[] {
   const disks = diskFindings(overview.nodes).map(({ node, finding }): Alert => {
     const severity = finding.verdict === 'problem' ? 'critical' : 'warning'
     const title = `A disk of ${node.name} is ${severity === 'critical' ? 'full' : 'short of room'}`
-    return { severity, about: { kind: 'node', id: node.peerId }, title, text: `${finding.text}; ${finding.help}.` }
+    const text = `${capitalized(finding.help ?? '')}. ${finding.text}.`
+    return { severity, about: { kind: 'node', id: node.peerId }, title, text, witnesses: [node.peerId] }
   })
   const stores = overview.nodes.flatMap((node): Alert[] => {
     const last = storeFindings(node, overview).at(-1)
     const title = `${node.name} has ${plural(node.report?.unopenedStores?.count ?? 0, 'unopened store')}`
-    return last === undefined
-      ? []
-      : [{ severity: 'warning', about: { kind: 'node', id: node.peerId }, title, text: `Check the program: ${last.help}.` }]
+    if (last === undefined) return []
+    const text = `Check the program: ${last.help}.`
+    return [{ severity: 'warning', about: { kind: 'node', id: node.peerId }, title, text, witnesses: [node.peerId] }]
   })
   const bySeverity = disks.toSorted((a, b) => a.severity.localeCompare(b.severity))
   return [...bySeverity.slice(0, NODES_NAMED), ...stores.slice(0, NODES_NAMED)]
@@ -107,54 +118,47 @@ function clientAlerts({ clients, groups }: Overview): readonly Alert[] {
   const [first] = troubled
   if (first === undefined) return []
   const title = `Not ready or slow: ${formatList([...new Set(troubled.map(({ name }) => name))])}`
-  return [{ severity: 'warning', about: { kind: 'node', id: first.peerId }, title, text: `${first.name}: ${troubleOfClient(first)}.` }]
+  const text = `Check ${first.name} and its link to the replicas: ${troubleOfClient(first)}.`
+  // Only its replica knows that a client is slow.
+  const witnesses = troubled.map(({ peerId, missing, replica }) => (missing === undefined ? (replica?.peerId ?? peerId) : peerId))
+  return [{ severity: 'warning', about: { kind: 'node', id: first.peerId }, title, text, witnesses }]
 }
 
-/** Names the consumer that drops the most items, and states whether the consumer or its connection is too slow. */
-function streamAlert(stream: StreamState): Alert {
-  const worst = stream.edges.toSorted((a, b) => droppedBy(b) - droppedBy(a))[0]
-  const dropped = Math.max(stream.rate?.dropped ?? 0, ...stream.consumers.map(({ rate }) => rate?.dropped ?? 0))
-  const title = `${titleOf(stream)} loses ${formatCount(dropped)} items per second`
-  const about = { kind: 'stream', id: stream.id } as const
-  const consumer = stream.consumers.find(({ peerId }) => peerId === worst?.to)
-  if (worst === undefined || consumer === undefined) return { severity: 'critical', about, title, text: 'A consumer is too slow.' }
-  const waiting = worst.queued.consumer ?? 0
-  const text =
-    waiting > FULL * (consumer.bufferSize ?? Number.POSITIVE_INFINITY)
-      ? `${consumer.name} does not keep up: ${formatCount(waiting)} items wait there. Consume on more nodes, or filter the stream.`
-      : droppedBy(worst) === 0
-        ? 'A consumer was cut off, or skips items that are not valid for its schema. Its log shows which.'
-        : `The connection to ${consumer.name} is too slow for ${formatBytes(worst.rate?.bytes ?? 0)}/s.`
-  return { severity: 'critical', about, title, text }
+function streamAlert(stream: StreamState, now: number): Alert {
+  const { id, recent } = stream
+  const title = `${titleOf(stream)} loses ${formatCount(recent?.lastRate ?? droppedPerSecond(stream))} items per second`
+  const text = `${recent?.cause ?? remedyForLoss(stream)}${ageOf(recent, 'loss', now)}`
+  return { severity: 'critical', about: { kind: 'stream', id }, title, text }
 }
 
-function droppedBy({ rate }: StreamEdge): number {
-  return rate?.dropped ?? 0
+function ageOf(recent: RecentFailures | undefined, event: string, now: number): string {
+  const age = now - (recent?.lastAt ?? now)
+  return age < NOTABLE_AGE_MS ? '' : ` The latest ${event} was ${formatDuration(age)} ago.`
 }
 
 const CALL_ADVICE: Readonly<Record<string, string>> = {
-  ERR_HANDLER_FAILED: "The implementation throws; the handler's log shows the error.",
-  ERR_TIMEOUT: 'The handlers do not respond before the deadline.',
-  ERR_BUSY: 'The handlers are full. Add handlers, or raise their concurrency.',
-  ERR_OFFLINE: 'The callers reach no eligible handler.',
-  ERR_NOT_ALLOWED: 'The handlers do not admit the callers; check require and requireTicket.',
-  ERR_UNKNOWN: 'Handlers are lost during calls.',
+  ERR_HANDLER_FAILED: "Read the handler's log: the implementation throws.",
+  ERR_TIMEOUT: 'Check the load of the handlers: they do not respond before the deadline.',
+  ERR_BUSY: 'Add handlers, or raise their concurrency: they are full.',
+  ERR_OFFLINE: 'Check that a handler runs: the callers reach no eligible one.',
+  ERR_NOT_ALLOWED: 'Check require and requireTicket: the handlers do not admit the callers.',
+  ERR_UNKNOWN: 'Check why handlers stop: they are lost during calls.',
 }
 
 /** Names the callers of a function that has no handler, or else the most frequent error of its calls. */
-function functionAlert(state: FunctionState): Alert {
-  const { id, handlers, callers, rate } = state
+function functionAlert(state: FunctionState, now: number): Alert {
+  const { id, handlers, callers, rate, recent } = state
   const about = { kind: 'function', id } as const
-  const { calls = 0, failed = 0, errors = {} } = rate ?? {}
-  const severity = failed > 0 && 2 * failed >= calls ? 'critical' : 'warning'
+  const share = failedShare(state)
+  const severity = share >= 0.5 ? 'critical' : 'warning'
   if (handlers.length === 0) {
-    const text = `It has callers on ${formatList(callers.map(({ name }) => name))}. Start a handler with the same name and version.`
-    return { severity, about, title: `No node serves ${functionTitle(state)}`, text }
+    const text = `Start a handler with the same name and version. It has callers on ${formatList(callers.map(({ name }) => name))}.`
+    return { severity, about, title: `No node serves ${functionTitle(state)}`, text, witnesses: callers.map(({ peerId }) => peerId) }
   }
-  const failures = Object.entries(errors).filter(([code]) => code !== 'ERR_APPLICATION' && code !== 'ABORTED')
-  const [code = 'an unknown error'] = failures.toSorted(([, a], [, b]) => b - a)[0] ?? []
-  const title = `${Math.round((100 * failed) / calls)} % of the calls of ${functionTitle(state)} fail`
-  return { severity, about, title, text: `Most of them end with ${code}. ${CALL_ADVICE[code] ?? ''}`.trim() }
+  const code = recent?.cause ?? commonest(failuresByCode(rate)) ?? 'an unknown error'
+  const step = CALL_ADVICE[code] ?? 'Read the logs of the callers and handlers.'
+  const title = `${Math.round(100 * share)} % of the calls of ${functionTitle(state)} fail`
+  return { severity, about, title, text: `${step} Most failed calls end with ${code}.${ageOf(recent, 'failure', now)}` }
 }
 
 function failedJobAlerts(collections: readonly CollectionState[]): readonly Alert[] {
@@ -164,7 +168,8 @@ function failedJobAlerts(collections: readonly CollectionState[]): readonly Aler
     severity: 'warning',
     about: { kind: 'collection', id: referenceOf(queue) },
     title: `${titleOf(queue)} has ${plural(failedIn(queue), 'failed job')}`,
-    text: "Failed jobs do not run again, and count towards the queue's capacity. Read their errors, then retry or remove them.",
+    text: "Read their errors, then retry or remove them. Failed jobs do not run again, and count towards the queue's capacity.",
+    witnesses: queue.replicas.map(({ peerId }) => peerId),
   }))
 }
 
@@ -175,14 +180,21 @@ function nodeAlerts(gone: readonly NodeState[], groups: readonly GroupState[], n
   const alertOf = ({ peerId }: NodeState, title: string, text: string): Alert => {
     return { severity: 'warning', about: { kind: 'node', id: peerId }, title, text }
   }
-  if (gone.length > NODES_NAMED) return [alertOf(first, `${gone.length} nodes are missing`, `${first.name} has been ${since(first)}.`)]
+  if (gone.length > NODES_NAMED)
+    return [
+      alertOf(first, `${gone.length} nodes are missing`, `Start them again, or check their hosts. ${first.name} has been ${since(first)}.`),
+    ]
   return [first, ...others].map((node) => {
     const [weakest] = groups
       .filter(({ members }) => members.some((member) => member.peerId === node.peerId && isAbsent(member)))
       .toSorted((a, b) => a.mayLose - b.mayLose)
     const left = weakest === undefined ? '' : ` ${titleOf(weakest)} may lose ${weakest.mayLose} more.`
-    return alertOf(node, `${node.name} is missing`, `It has been ${since(node)}.${left}`)
+    return alertOf(node, `${node.name} is missing`, `Start ${node.name} again, or check its host. It has been ${since(node)}.${left}`)
   })
+}
+
+function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1)
 }
 
 function titleOf({ name, id }: Pick<GroupState | StreamState | CollectionState, 'name' | 'id'>): string {

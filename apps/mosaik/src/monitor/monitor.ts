@@ -4,9 +4,11 @@ import type { Inspectable, InspectOptions, NodeReport } from '@mosaik/inspect'
 import { isBeforePreviousRelease, PREVIOUS_RELEASE } from '@mosaik/raft/internal'
 import { awaitedBy } from './awaited-peers.ts'
 import { failedAmong } from './failed-tags.ts'
-import type { ObservedNode } from './observed-node.ts'
+import type { FormerNode, ObservedNode } from './observed-node.ts'
 import { buildOverview } from './overview.ts'
-import { type NodeEventLog, timelineOf } from './timeline.ts'
+import { createFailureMemory } from './recent-failures.ts'
+import { createRoster } from './roster.ts'
+import { formerNodesOf, type NodeEventLog, timelineOf } from './timeline.ts'
 import type { Overview, Problem } from './types.ts'
 
 /** Tag of nodes that only inspect the network, such as `mosaik` itself. Overviews leave them out. */
@@ -29,6 +31,11 @@ export interface MonitorOptions {
   readonly ask: FetchReport
   /** Takes two consecutive reports of a node, and returns the later one with rates calculated from their difference. */
   readonly compare: (before: NodeReport, after: NodeReport) => NodeReport
+  /**
+   * Whether a person watches the overview over time. It then also has the voters that the catalog has dropped, the groups
+   * whose voters have all stopped, and the `recent` failures of functions and streams. Default false.
+   */
+  readonly isWatched?: boolean
   readonly screen?: ReportScreen
 }
 
@@ -76,13 +83,15 @@ export interface Monitor extends Disposable {
 
 /** The result of polling one node in the latest round. */
 interface PollResult {
+  /** Start time of the process that was polled, in ms since the epoch on its own clock. */
+  readonly startedAt: number
   readonly report?: NodeReport
   readonly problem?: Problem
   readonly rtt?: number | undefined
   readonly drift?: number
 }
 
-export function createMonitor(network: Inspectable, { ask, compare, screen }: MonitorOptions): Monitor {
+export function createMonitor(network: Inspectable, { ask, compare, screen, isWatched = false }: MonitorOptions): Monitor {
   const { discovery } = network
   const { clock, networkId, id: me } = discovery.endpoint
   const closed = new AbortController()
@@ -90,40 +99,24 @@ export function createMonitor(network: Inspectable, { ask, compare, screen }: Mo
   let at = 0
   const eventLogs = new Map<string, NodeEventLog>()
   let timeline: Overview['timeline'] = []
+  let former: readonly FormerNode[] = []
+  const roster = isWatched ? createRoster() : undefined
+  const failures = isWatched ? createFailureMemory() : undefined
 
-  const observed = (): readonly ObservedNode[] =>
-    Array.from(discovery.catalog.value, (entry): ObservedNode => {
-      const { peerId, streams, groups, startedAt, about, unreachableSince } = entry
-      const { report, problem, rtt, drift } = findings.get(peerId) ?? {}
-      return {
-        peerId,
-        label: about?.label,
-        version: about?.version,
-        mosaik: about?.mosaik,
-        names: about?.names ?? new Map(),
-        streams,
-        functions: entry.functions ?? new Set(),
-        groups,
-        startedAt,
-        unreachableSince,
-        isVisitor: entry.hasTag(VISITOR),
-        isTransient: entry.hasTag(TRANSIENT_TAG),
-        isUnready: entry.hasTag(UNREADY_TAG),
-        failed: failedAmong(entry),
-        rtt: unreachableSince === undefined ? (discovery.rtt(peerId) ?? rtt) : undefined,
-        drift,
-        report: unreachableSince === undefined ? report : undefined,
-        problem,
-        awaited: awaitedBy(entry, discovery.catalog.value),
-      }
-    }).map((node) => screen?.apply(node) ?? node)
+  const observed = (): readonly ObservedNode[] => observedNodes(discovery, findings, isWatched).map((node) => screen?.apply(node) ?? node)
   const overview = createWatch(buildOverview(networkId, at, observed()))
-  const draw = (): Overview => {
-    overview.set(buildOverview(networkId, at, observed(), { me, timeline }))
+  const build = (): Overview => {
+    const catalog = observed()
+    const built = buildOverview(networkId, at, roster?.complete(catalog, former, clock.now()) ?? catalog, { me, timeline, former })
+    roster?.keepOnly(built.nodes)
+    return built
+  }
+  const show = (built: Overview): Overview => {
+    overview.set(failures?.annotate(built) ?? built)
     return overview.value
   }
 
-  const find = async (peer: PeerId, measure: number | undefined, signal: AbortSignal): Promise<PollResult> => {
+  const find = async (peer: PeerId, measure: number | undefined, signal: AbortSignal): Promise<Omit<PollResult, 'startedAt'>> => {
     // In the first polling round (`at` is still 0), measure each node's round-trip time just once, because the command
     // may exit after this round. A command that polls again is long-running, so later rounds use continuous
     // measurement.
@@ -156,18 +149,24 @@ export function createMonitor(network: Inspectable, { ask, compare, screen }: Mo
     const found = new Map<PeerId, PollResult>()
     const waiting = asked.values()
     const askOn = async (): Promise<void> => {
-      for (const { peerId } of waiting) found.set(peerId, await find(peerId, measure, signal))
+      for (const { peerId, startedAt } of waiting) {
+        const result = await find(peerId, measure, signal)
+        found.set(peerId, { ...result, startedAt: Math.max(startedAt, result.report?.node.startedAt ?? 0) })
+      }
     }
     await Promise.all(Array.from({ length: Math.min(MAX_CONCURRENT_POLLS, asked.length) }, askOn))
     await screen?.examine(reportsAmong(found), signal)
     findings = found
     keepEventLogs(eventLogs, found)
     timeline = timelineOf([...eventLogs.values()])
+    former = formerNodesOf([...eventLogs.values()], timeline)
     at = clock.now()
-    return draw()
+    const built = build()
+    failures?.add(built)
+    return show(built)
   }
 
-  void followCatalog(discovery, closed.signal, draw)
+  void followCatalog(discovery, closed.signal, () => show(build()))
   return {
     overview,
     refresh,
@@ -187,6 +186,43 @@ export function createMonitor(network: Inspectable, { ask, compare, screen }: Mo
       overview.close()
     },
   }
+}
+
+/** Joins each entry of the catalog with the result of polling its node. */
+function observedNodes(
+  discovery: Inspectable['discovery'],
+  findings: ReadonlyMap<PeerId, PollResult>,
+  isWatched: boolean,
+): readonly ObservedNode[] {
+  return Array.from(discovery.catalog.value, (entry): ObservedNode => {
+    const { peerId, streams, groups, startedAt, about, unreachableSince } = entry
+    const found = findings.get(peerId)
+    // What an earlier process has reported, or failed to report, says nothing about the present one.
+    const isNew = found === undefined || found.startedAt < startedAt
+    const { report, problem, rtt, drift }: Partial<PollResult> = isNew ? {} : found
+    return {
+      peerId,
+      label: about?.label,
+      version: about?.version,
+      mosaik: about?.mosaik,
+      names: about?.names ?? new Map(),
+      streams,
+      functions: entry.functions ?? new Set(),
+      groups,
+      startedAt,
+      unreachableSince,
+      isVisitor: entry.hasTag(VISITOR),
+      isTransient: entry.hasTag(TRANSIENT_TAG),
+      isUnready: entry.hasTag(UNREADY_TAG),
+      failed: failedAmong(entry),
+      isNew: isWatched && isNew,
+      rtt: unreachableSince === undefined ? (discovery.rtt(peerId) ?? rtt) : undefined,
+      drift,
+      report: unreachableSince === undefined ? report : undefined,
+      problem,
+      awaited: awaitedBy(entry, discovery.catalog.value),
+    }
+  })
 }
 
 /** An old report lacks facts that the commands rely on, so a backup could omit a failed group and still succeed. */

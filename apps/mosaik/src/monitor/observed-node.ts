@@ -22,12 +22,26 @@ export interface ObservedNode {
   readonly isUnready?: boolean
   /** The failed groups that the node's entry names. They stand in for a missing report. */
   readonly failed?: readonly ListedGroupReport[]
+  /** Whether a monitor that watches the network has not polled the node's present process yet. */
+  readonly isNew?: boolean
+  /** Whether the node was last known as a voter of a group on which nobody reports now. It is not another voter's replacement. */
+  readonly isRememberedVoter?: boolean
   readonly rtt: number | undefined
   readonly drift: number | undefined
   readonly report: NodeReport | undefined
   readonly problem: Problem | undefined
   /** The peers that the node's entry asks to dial it. */
   readonly awaited?: readonly AwaitedPeer[]
+}
+
+/** A node as the other nodes' events describe it. The catalog may no longer have it. */
+export interface FormerNode {
+  readonly peerId: PeerId
+  readonly label: string | undefined
+  /** Start time of its latest process, in ms since the epoch on its own clock. */
+  readonly startedAt: number
+  /** Time at which that process left or was lost, as in the timeline. Undefined if its latest event is another one. */
+  readonly goneAt: number | undefined
 }
 
 export type NameOf = (peer: PeerId) => string
@@ -54,6 +68,11 @@ export function namesOf(observed: readonly Pick<ObservedNode, 'peerId' | 'label'
 /** Replaces peer ids in a text with display names, and shortens other ids. */
 export function readable(text: string, nameOf: NameOf): string {
   return text.replaceAll(/\b12D3Koo\w{45}\b/g, (peer) => nameOf(peer as PeerId)).replaceAll(/\b([0-9a-f]{10})[0-9a-f]{54}\b/g, '$1…')
+}
+
+/** Replaces the abbreviated ids of these nodes in a text, such as `12D3…2bZbur`, with their display names. */
+export function withNames(text: string, nodes: readonly { readonly peerId: PeerId; readonly name: string }[]): string {
+  return text.replaceAll(/\b12D3…(\w+)/g, (short, tail: string) => nodes.find(({ peerId }) => peerId.endsWith(tail))?.name ?? short)
 }
 
 /**

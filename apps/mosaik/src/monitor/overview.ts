@@ -3,7 +3,7 @@ import { clientStates, exitedAmong } from './clients.ts'
 import { collectionStates, databaseStates } from './collections.ts'
 import { functionStates } from './functions.ts'
 import { groupStates } from './groups.ts'
-import { byName, type NameOf, namesOf, type ObservedNode, readable, stemOf } from './observed-node.ts'
+import { byName, type FormerNode, type NameOf, namesOf, type ObservedNode, readable, stemOf } from './observed-node.ts'
 import { storeStates } from './stores.ts'
 import { streamStates } from './streams.ts'
 import type { GroupState, NodeState, Overview, NodeWarning } from './types.ts'
@@ -29,6 +29,8 @@ interface Viewpoint {
   /** Peer id of the node that runs the monitor. */
   readonly me?: PeerId
   readonly timeline?: Overview['timeline']
+  /** The nodes that the timeline's events name. */
+  readonly former?: readonly FormerNode[]
 }
 
 /** Merges the information about all nodes into one overview of the network. */
@@ -36,23 +38,24 @@ export function buildOverview(
   network: NetworkId,
   at: number,
   all: readonly ObservedNode[],
-  { me, timeline = [] }: Viewpoint = {},
+  { me, timeline = [], former = [] }: Viewpoint = {},
 ): Overview {
   const exited = exitedAmong(all)
   const catalog = all.filter((node) => !exited.has(node))
   const unlisted = all.filter((node) => node.isVisitor || exited.has(node))
   const visitors = new Set([...unlisted.map(({ peerId }) => peerId), ...(me === undefined ? [] : [me])])
-  const nameInCatalog = namesOf(catalog)
+  const awaited = awaitedAmong(former, catalog)
+  const nameInCatalog = namesOf([...catalog, ...awaited])
   const groupsInCatalog = groupStates(catalog, nameInCatalog, visitors)
   const successors = findReplacements(catalog, groupsInCatalog)
   const observed = catalog.filter((observedNode) => !successors.has(observedNode))
-  const nameOf = namesOf(observed)
+  const nameOf = namesOf([...observed, ...awaited])
   const groups = successors.size === 0 ? groupsInCatalog : groupStates(observed, nameOf, visitors)
   return {
     at,
     network,
     nodes: observed.map((observedNode) => nodeState(observedNode, nameOf)).toSorted(byName),
-    groups,
+    groups: groups.map((group) => withDepartures(group, awaited)),
     streams: streamStates(observed, nameOf),
     functions: functionStates(observed, nameOf),
     collections: collectionStates(observed, groups, nameOf),
@@ -63,6 +66,23 @@ export function buildOverview(
     replaced: Array.from(successors, ([lost, by]) => ({ name: nameInCatalog(lost.peerId), by: nameInCatalog(by.peerId) })),
     timeline,
   }
+}
+
+/** Returns the former nodes that the catalog has dropped, but that a group still lists as members. */
+function awaitedAmong(former: readonly FormerNode[], catalog: readonly ObservedNode[]): readonly FormerNode[] {
+  const listed = new Set(catalog.map(({ peerId }) => peerId))
+  const groups = catalog.flatMap(({ report }) => report?.groups ?? [])
+  const members = new Set(groups.flatMap((group) => group.members.map(({ peerId }) => peerId)))
+  return former.filter(({ peerId }) => members.has(peerId) && !listed.has(peerId))
+}
+
+/** Dates the absence of members by the timeline. A leader's own count is too short, because an idle group's clock runs slow. */
+function withDepartures(group: GroupState, awaited: readonly FormerNode[]): GroupState {
+  const members = group.members.map((member) => {
+    const goneAt = member.isReachable ? undefined : awaited.find(({ peerId }) => peerId === member.peerId)?.goneAt
+    return goneAt === undefined ? member : { ...member, missingSince: goneAt }
+  })
+  return { ...group, members }
 }
 
 function nodeState(observedNode: ObservedNode, nameOf: NameOf): NodeState {
@@ -96,7 +116,7 @@ function findReplacements(observed: readonly ObservedNode[], groups: readonly Gr
   const lost = nodes
     .filter(({ unreachableSince }) => unreachableSince !== undefined)
     .toSorted((a, b) => (a.unreachableSince ?? 0) - (b.unreachableSince ?? 0))
-  const free = new Set(nodes.toSorted((a, b) => startOf(a) - startOf(b)))
+  const free = new Set(nodes.filter(({ isRememberedVoter }) => isRememberedVoter !== true).toSorted((a, b) => startOf(a) - startOf(b)))
   const successors = new Map<ObservedNode, ObservedNode>()
   for (const isAlike of [hasSameLabel, runsSameProgram]) {
     for (const node of lost.filter((each) => !successors.has(each))) {

@@ -1,7 +1,7 @@
 import { type GroupId, type PeerId, shortId } from '@mosaik/core'
 import type { GroupEventReport, HistoryEvent, NodeEventReport } from '@mosaik/inspect'
 import { formatList } from '../terminal/units.ts'
-import { byName, type NameOf, namesOf } from './observed-node.ts'
+import { byName, type FormerNode, type NameOf, namesOf } from './observed-node.ts'
 import type { TimelineEvent } from './types.ts'
 
 /** The recent events that one node has reported. */
@@ -47,12 +47,28 @@ export function timelineOf(eventLogs: readonly NodeEventLog[]): readonly Timelin
     )
     .toSorted((a, b) => a.at - b.at)
   const nameOf = namesIn(eventLogs, reported)
-  const facts = [...nodeFacts(reported.filter(isAboutNode)), ...groupFacts(reported.filter(isAboutGroup))]
+  const facts = [...nodeFacts(inOrderOfRuns(reported.filter(isAboutNode))), ...groupFacts(reported.filter(isAboutGroup))]
   const events = facts.toSorted((a, b) => a.at - b.at).map((fact) => eventOf(fact, nameOf))
   return combined(events)
     .slice(-MAX_EVENTS)
     .map((event) => ({ ...event, text: textOf(event) }))
     .toReversed()
+}
+
+/** Returns the nodes that the event logs name, each with the time at which `timeline` says that it has gone. */
+export function formerNodesOf(eventLogs: readonly NodeEventLog[], timeline: readonly TimelineEvent[]): readonly FormerNode[] {
+  const events = eventLogs.flatMap(({ history }) => history.filter((event) => 'peerId' in event))
+  const latestRuns = new Map(events.toSorted((a, b) => a.startedAt - b.startedAt).map((event) => [event.peerId, event]))
+  const aboutNodes = timeline.filter(({ groups }) => groups.length === 0).toReversed()
+  const latestEvents = new Map(aboutNodes.flatMap((event) => event.nodes.map(({ peerId }) => [peerId, event])))
+  return Array.from(latestRuns.values(), ({ peerId, label, startedAt }) => {
+    const latest = latestEvents.get(peerId)
+    return { peerId, label, startedAt, goneAt: latest !== undefined && isEnd(latest) ? latest.at : undefined }
+  })
+}
+
+function isEnd({ type }: Pick<TimelineEvent, 'type'>): boolean {
+  return type === 'lost' || type === 'left'
 }
 
 function isAboutNode(fact: Fact): fact is Fact<NodeEventReport> {
@@ -75,6 +91,26 @@ function namesIn(eventLogs: readonly NodeEventLog[], reported: readonly Fact[]):
   }
   for (const { peerId, label } of eventLogs) labels.set(peerId, label)
   return namesOf(Array.from(labels, ([peerId, label]) => ({ peerId, label })))
+}
+
+/**
+ * Dates the end of a node's process before the start of its next one. A witness may learn of that end only from the new
+ * process. Its other late reports about the old process mistake the new one for it, and are left out.
+ */
+function inOrderOfRuns(reported: readonly Fact<NodeEventReport>[]): readonly Fact<NodeEventReport>[] {
+  const byPeer = Map.groupBy(reported, ({ event }) => event.peerId)
+  return [...byPeer.values()].flatMap((reports) => {
+    const runs = Map.groupBy(reports, ({ event }) => event.startedAt)
+    const joins = reports.filter(({ event }) => event.type === 'joined')
+    return [...runs].flatMap(([startedAt, those]) => {
+      const next = joins.find(({ event }) => event.startedAt > startedAt)
+      if (next === undefined) return those
+      const { early = [], late = [] } = Object.groupBy(those, ({ at }) => (at < next.at ? 'early' : 'late'))
+      const last = early.at(-1)
+      if (last !== undefined && isEnd(last.event)) return early
+      return [...early, ...late.filter(({ event }) => isEnd(event)).map((report) => ({ ...report, at: next.at - 1 }))]
+    })
+  })
 }
 
 function nodeFacts(reported: readonly Fact<NodeEventReport>[]): readonly Fact[] {
@@ -138,7 +174,10 @@ function combined(events: readonly Unworded[]): readonly Unworded[] {
     const key = [event.type, ...(isAboutContact ? event.seenBy : event.nodes).map(({ peerId }) => peerId)].join()
     const index = latest.get(key) ?? -1
     const first = all[index]
-    if (first === undefined || event.at - first.at > TOGETHER_MS || overlap(first, event)) latest.set(key, all.push(event) - 1)
+    // Combining moves an event back in time, which must not take it past another event of its node.
+    const wouldOvertake = isAboutContact && all.slice(index + 1).some((later) => later.groups.length === 0 && overlap(later, event))
+    if (first === undefined || event.at - first.at > TOGETHER_MS || overlap(first, event) || wouldOvertake)
+      latest.set(key, all.push(event) - 1)
     else if (isAboutContact) all[index] = { ...first, nodes: [...first.nodes, ...event.nodes].toSorted(byName) }
     else all[index] = { ...first, groups: [...first.groups, ...event.groups].toSorted(byName) }
   }

@@ -190,6 +190,8 @@ export interface GroupState {
   readonly machine?: NonNullable<ListedGroupReport['machine']>
   /** Set if the health is `unknown` because every member has failed to respond, or announces trouble without serving reports. */
   readonly isUnchecked?: true
+  /** Set if the health is `unknown` only because its running members have not opened it yet, or have not been polled since. */
+  readonly isStarting?: true
   /** Set if the health is `stopped` although the group has a leader and a majority, because none of its members is ready. */
   readonly isStalled?: true
   /** One member's explanation of which members are missing and what happens next. Set only while no leader is known. */
@@ -265,6 +267,8 @@ export interface MemberState {
    * has a group of the same name.
    */
   readonly notOpen?: { readonly namesake: string | undefined }
+  /** Set if the member is unreachable for its group, but its node has just started. */
+  readonly isStarting?: true
   /** Why the member votes or does not. Undefined if the group's report does not say. */
   readonly reason: string | undefined
 }
@@ -279,6 +283,24 @@ export interface StreamState {
   readonly total: Traffic | undefined
   /** Traffic per second of all producers. Undefined until there are two polling rounds to compare. */
   readonly rate: Traffic | undefined
+  readonly recent?: RecentFailures
+}
+
+/**
+ * The failed calls of a function, or the lost items of a stream, in the minute up to its latest call or item. Only a
+ * monitor that watches the network provides them, and only if there were any.
+ */
+export interface RecentFailures {
+  /** Fraction of the calls or items that have failed, above 0 and up to 1. */
+  readonly share: number
+  /** End of the latest polling round with a failure, ms since the epoch. */
+  readonly lastAt: number
+  /** Failures per second in that round. */
+  readonly lastRate: number
+  /** The most frequent error code of the calls, or the most frequent result of `remedyForLoss`. */
+  readonly cause: string | undefined
+  /** The latest failures per second of each edge that has had any, by `routeOf`. */
+  readonly routes: Readonly<Record<string, number>>
 }
 
 export interface StreamEnd {
@@ -326,6 +348,7 @@ export interface FunctionState {
   readonly total: CallFigures | undefined
   /** Calls per second. Undefined until there are two polling rounds to compare. */
   readonly rate: CallFigures | undefined
+  readonly recent?: RecentFailures
   /** Latency as the callers measure it, or as the handlers do if no caller reports any calls. */
   readonly latency: Latency | undefined
 }

@@ -55,6 +55,15 @@ export function keyPlaceIn(fields: readonly string[]): number {
   return Math.max(0, fields.indexOf('key'))
 }
 
+/** The types that an editor tells apart. `JSON` stands for all others. */
+export type ValueType = 'text' | 'number' | 'bigint' | 'boolean' | 'JSON'
+
+export function valueTypeOf(value: unknown): ValueType {
+  const type = typeof value
+  if (type === 'string') return 'text'
+  return type === 'number' || type === 'bigint' || type === 'boolean' ? type : 'JSON'
+}
+
 /** Whether the entries of this kind of collection have keys that stay the same. The values of a Set are its keys. */
 export function hasKeys(kind: string): boolean {
   return kind === 'map' || kind === 'set' || kind === 'priority-queue'

@@ -4,6 +4,8 @@ import { KIND_ADAPTERS, type Queue } from '../data/collections/kinds.ts'
 import { parseJson, parseLifetime, toJson } from '../data/values.ts'
 import type { OpenCollection } from './collection-cache.ts'
 import { isCut } from './display.ts'
+import { parseTyped } from './typed-json.ts'
+import type { WriteAnswer } from './types.ts'
 
 /** An entry as the page displays it: the JSON text of each field. */
 export type DisplayedEntry = Readonly<Record<string, string>>
@@ -47,11 +49,13 @@ const latest = new WeakMap<object, Promise<unknown>>()
  * Rejects with `ERR_SUPERSEDED` if an entry has changed, and with `ERR_INVALID_OPTION` or `ERR_INVALID_DATUM` if the
  * edit is unusable. Errors of the write itself are passed on.
  */
-export async function writeEdit(open: OpenCollection, edit: CollectionEdit): Promise<{ readonly version: number }> {
+export async function writeEdit(open: OpenCollection, edit: CollectionEdit): Promise<WriteAnswer & { readonly version: number }> {
   const run = (): Promise<Committed<unknown>> => apply(open, edit)
   const written = (latest.get(open.handle) ?? Promise.resolve()).then(run, run)
   latest.set(open.handle, written)
-  return { version: (await written).version.index }
+  const { version, result } = await written
+  const isKnown = open.kind === 'set' && edit.put !== undefined && result === false
+  return { version: version.index, ...(isKnown && { summary: 'the set already has this value, so nothing has changed' }) }
 }
 
 async function apply({ kind, handle, adapter }: OpenCollection, { old, put }: CollectionEdit): Promise<Committed<unknown>> {
@@ -61,7 +65,7 @@ async function apply({ kind, handle, adapter }: OpenCollection, { old, put }: Co
   if (put === undefined)
     return replaced === undefined ? fail('ERR_INVALID_OPTION', 'the edit is empty; give "old" or "put"') : changes.remove(handle, shown)
   if (others.length > 0) fail('ERR_INVALID_OPTION', `"put" replaces one entry, but "old" has ${shown.length}`)
-  const typed = mapped(put, (text, field) => (field === 'ttl' ? text.trim() : parseJson(text)))
+  const typed = mapped(put, (text, field) => (field === 'ttl' ? text.trim() : parseTyped(text)))
   // The user never enters an index, and enters a key only for a new entry.
   const required = adapter.fields.filter((field) => field !== 'index' && (field !== 'key' || replaced === undefined))
   complete(typed, required)

@@ -18,20 +18,31 @@ export function queueOf({ kind, handle }: CachedCollection): Queue {
   return handle as unknown as Queue
 }
 
-/** Returns the counts, and the oldest jobs in the state that the query names, or else the jobs with its `id`. */
+/** Returns the counts, and the oldest jobs in the state that the query names, or else the jobs whose ids contain its `id`. */
 export function jobRows(queue: Queue, query: URLSearchParams): JobRows {
-  const state = JOB_STATE_ORDER.find((each) => each === query.get('state'))
-  const id = query.get('id') ?? ''
+  const state = JOB_STATE_ORDER.find((each) => each === query.get('state')) ?? 'waiting'
+  const search = query.get('id') ?? ''
   const { limit, opened } = queryOf(query)
-  const jobs = Iterator.from(id === '' ? queue.jobs(state) : jobsCalled(queue, id)).take(limit)
   const { counts, isPaused, isOnline } = queue
-  return { counts, jobs: Array.from(jobs, rowOf), opened: opened === undefined ? undefined : rowWith(queue, opened), isPaused, isOnline }
+  const matches = search === '' ? undefined : jobsMatching(queue, search)
+  const jobs = Iterator.from(matches ?? queue.jobs(state)).take(limit)
+  return {
+    search,
+    counts,
+    jobs: Array.from(jobs, rowOf),
+    found: matches?.length ?? counts[state],
+    opened: opened === undefined ? undefined : rowWith(queue, opened),
+    isPaused,
+    isOnline,
+  }
 }
 
-/** Finds a job by its id. Spaces around an id are invisible, so they count only if that id exists. */
-function jobsCalled(queue: Queue, id: string): Iterable<Job> {
-  const job = queue.get(id) ?? queue.get(id.trim() || id)
-  return job === undefined ? Iterator.from(queue.jobs()).filter((each) => each.id.trim() === id.trim()) : [job]
+/** Finds the jobs whose ids contain a text, in any case and whatever spaces surround it. An exact id comes first. */
+function jobsMatching(queue: Queue, search: string): readonly Job[] {
+  const part = (search.trim() || search).toLowerCase()
+  const rankOf = ({ id }: Job): number => Number(id !== search) + Number(id.trim().toLowerCase() !== part)
+  const matches = Iterator.from(queue.jobs()).filter(({ id }) => id.toLowerCase().includes(part))
+  return matches.toArray().sort((a, b) => rankOf(a) - rankOf(b))
 }
 
 function rowWith(queue: Queue, id: string): JobRow | null {

@@ -1,4 +1,4 @@
-import { listAlerts } from '../monitor/alerts.ts'
+import { type Alert, listAlerts } from '../monitor/alerts.ts'
 import { unreportedCount } from '../monitor/collections.ts'
 import { type CallEdge, type FunctionState, functionTitle, isFailing, isInTrouble } from '../monitor/index.ts'
 import type { GroupState, Overview, StreamEdge } from '../monitor/index.ts'
@@ -22,11 +22,15 @@ export interface PageContext {
   readonly canWrite: boolean
   readonly now: number
   readonly trends: Trends
+  /** The notices of the previous state. */
+  readonly before?: readonly Alert[]
 }
 
-export function pageStateOf(overview: Overview, { network, canWrite, now, trends }: PageContext): PageState {
+export function pageStateOf(overview: Overview, { network, canWrite, now, trends, before }: PageContext): PageState {
   const { collections, databases, warnings } = overview
-  const groups = overview.groups.map(stoppedIfDeserted)
+  // A poll fails to connect to a dead node before the catalog marks it.
+  const undialable = new Set(overview.nodes.filter(({ problem }) => problem?.code === 'ERR_UNREACHABLE').map(({ peerId }) => peerId))
+  const groups = overview.groups.map((group) => stoppedIfDeserted(group, undialable))
   const edges = overview.streams.flatMap((stream) => stream.edges)
   const least = edges.length <= MAX_EDGES ? -1 : (edges.map(weightOf).toSorted((a, b) => b - a)[MAX_EDGES] ?? -1)
   const streams = overview.streams.map((stream) => ({
@@ -43,7 +47,7 @@ export function pageStateOf(overview: Overview, { network, canWrite, now, trends
     polledAt: overview.at,
     network,
     canWrite,
-    notices: listAlerts({ ...overview, groups }, now),
+    notices: listAlerts({ ...overview, groups }, now, before),
     nodes: overview.nodes.filter(({ isVisitor }) => !isVisitor).map(({ report: _, ...node }) => node),
     groups: [...groups, ...unopenedGroups(overview)],
     streams,
@@ -68,10 +72,10 @@ export function pageStateOf(overview: Overview, { network, canWrite, now, trends
 }
 
 /** A group whose members are all unreachable has nobody left to report that it has stopped. */
-function stoppedIfDeserted(group: GroupState): GroupState {
-  const { health, members } = group
-  const isDeserted = health === 'unknown' && members.length > 0 && members.every(({ isReachable }) => !isReachable)
-  return isDeserted ? { ...group, health: 'stopped' } : group
+function stoppedIfDeserted(group: GroupState, undialable: ReadonlySet<string>): GroupState {
+  if (group.health !== 'unknown' || group.members.length === 0) return group
+  if (group.members.some(({ peerId, isReachable }) => isReachable && !undialable.has(peerId))) return group
+  return { ...group, health: 'stopped', members: group.members.map((member) => ({ ...member, standing: 'gone', isReachable: false })) }
 }
 
 /**

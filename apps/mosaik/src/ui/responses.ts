@@ -1,5 +1,7 @@
 import type { Clock, FunctionId, PeerId, StreamId, Watch } from '@mosaik/core'
 import type { Network } from '@mosaik/node'
+import type { Alert } from '../monitor/alerts.ts'
+import { referenceOf } from '../monitor/collections.ts'
 import type { Overview } from '../monitor/index.ts'
 import { type CollectionCache, withAdapter } from './collection-cache.ts'
 import { editIn, writeEdit } from './edit.ts'
@@ -9,6 +11,7 @@ import { pageStateOf } from './page-state.ts'
 import { peek } from './peek.ts'
 import type { ApiHandlers } from './routes.ts'
 import { followChanges, followRows, queryOf } from './rows.ts'
+import { entryCommand } from './suggested-commands.ts'
 import type { Trends } from './trends.ts'
 import { writingOnce } from './write-once.ts'
 
@@ -30,13 +33,15 @@ export interface OverviewSource {
  */
 export function overviewHandlers({ network, canWrite, overview, trends, clock }: OverviewSource): Pick<ApiHandlers, 'events' | 'values'> {
   let drawn: { readonly of: Overview; readonly at: number; readonly event: PageEvent } | undefined
+  let notices: readonly Alert[] = []
   /**
    * Converts an overview to the event that is sent to browsers. The latest result is cached, so that an overview is
    * serialized only once for all browsers.
    */
   const draw = (now: Overview): PageEvent => {
     if (drawn?.of === now && clock.now() - drawn.at < REUSE_MS) return drawn.event
-    const page = pageStateOf(now, { network, canWrite, now: clock.now(), trends })
+    const page = pageStateOf(now, { network, canWrite, now: clock.now(), trends, before: notices })
+    notices = page.notices
     drawn = { of: now, at: page.now, event: { name: 'picture', json: JSON.stringify(page) } }
     return drawn.event
   }
@@ -58,13 +63,20 @@ export function overviewHandlers({ network, canWrite, overview, trends, clock }:
 
 export interface NetworkSource {
   readonly network: Network
+  /** Name of the network, for the commands that the page suggests. */
+  readonly networkName: string
   readonly overview: Watch<Overview>
   readonly cache: CollectionCache
 }
 
 /** Returns the API handlers that need the network itself: stream items, collection rows, jobs and edits. */
-export function networkHandlers({ network, overview, cache }: NetworkSource): Pick<ApiHandlers, 'events' | 'writes'> {
+export function networkHandlers({ network, networkName, overview, cache }: NetworkSource): Pick<ApiHandlers, 'events' | 'writes'> {
   const { clock } = network.discovery.endpoint
+  const commandFor = (query: URLSearchParams): string | undefined => {
+    const collection = overview.value.collections.find((each) => referenceOf(each) === query.get('group'))
+    const opened = query.get('open')
+    return collection === undefined || opened === null ? undefined : entryCommand(collection, networkName, opened)
+  }
   return {
     events: {
       async *items(query, signal) {
@@ -73,13 +85,13 @@ export function networkHandlers({ network, overview, cache }: NetworkSource): Pi
       async *rows(query, signal) {
         using lent = await cache.acquire(query.get('group') ?? '')
         for await (const rows of followRows(withAdapter(lent.collection), queryOf(query), clock, { signal }))
-          yield { name: 'rows', json: JSON.stringify(rows) }
+          yield { name: 'rows', json: JSON.stringify({ ...rows, command: commandFor(query) }) }
       },
       async *jobs(query, signal) {
         using lent = await cache.acquire(query.get('group') ?? '')
         const queue = queueOf(lent.collection)
         for await (const rows of followChanges(lent.collection.handle, clock, { signal }, () => jobRows(queue, query)))
-          yield { name: 'jobs', json: JSON.stringify(rows) }
+          yield { name: 'jobs', json: JSON.stringify({ ...rows, command: commandFor(query) }) }
       },
     },
     writes: writingOnce({

@@ -3,8 +3,8 @@ import type { Clock, WaitOptions } from '@mosaik/core'
 import { sleep } from '@mosaik/core'
 import type { VecWriter } from '@mosaik/node'
 import type { Queue } from '../data/collections/kinds.ts'
-import { parseJson, toJson } from '../data/values.ts'
-import { hasKeys, keyPlaceIn, MAX_ROWS, truncated } from './display.ts'
+import { parseJson, SAMPLE, toJson } from '../data/values.ts'
+import { hasKeys, keyPlaceIn, MAX_ROWS, truncated, valueTypeOf } from './display.ts'
 import { raceWaits } from './events.ts'
 import type { OpenCollection } from './collection-cache.ts'
 import { rankingFor } from './search.ts'
@@ -50,7 +50,15 @@ export function followRows(
     const { version, isOnline } = open.handle
     const opened = query.opened === undefined ? undefined : rowWith(open, query.opened)
     const list = open.kind === 'vec' && { list: listAround(open, Number(query.opened)) }
-    return { ...(await find(open, query, clock, waiting)), ...list, opened, version: version.index, isOnline }
+    return {
+      ...(await find(open, query, clock, waiting)),
+      ...list,
+      search: query.search,
+      types: typesIn(open),
+      opened,
+      version: version.index,
+      isOnline,
+    }
   })
 }
 
@@ -103,6 +111,12 @@ async function find(open: OpenCollection, { search, limit }: RowQuery, clock: Cl
   const shown = ranked.flat().slice(0, limit)
   const expiresAt = shown.map((entry) => adapter.ttlOf?.(handle, entry)).map((ttl) => (ttl === undefined ? null : clock.now() + ttl))
   return { fields, rows: shown.map((entry) => rowOf(fields, entry)), expiresAt, found }
+}
+
+/** Returns the types that each field has among the first entries, whatever the window searches for. */
+function typesIn({ handle, adapter }: OpenCollection): Rows['types'] {
+  const sample = Iterator.from(adapter.entries(handle)).take(SAMPLE).toArray()
+  return Object.fromEntries(adapter.fields.map((field) => [field, [...new Set(sample.map((entry) => valueTypeOf(entry[field])))]]))
 }
 
 function rowOf(fields: readonly string[], entry: CollectionEntry): readonly string[] {

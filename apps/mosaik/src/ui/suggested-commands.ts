@@ -12,9 +12,18 @@ const READS: Readonly<Record<string, readonly [command: string, ...action: strin
   topic: ['topic', 'cursors'],
 }
 
-export function collectionCommand({ kind, name, database }: CollectionState, network: string): string {
-  const [command, ...action] = READS[kind] ?? [kind, 'get']
-  return commandLine(command, [name ?? 'NAME', ...action], database === undefined ? [] : ['--database', database.name ?? 'NAME'], network)
+/** Returns the command that reads a collection. `key` replaces the placeholder of a command that reads one entry. */
+export function collectionCommand({ kind, name, database }: CollectionState, network: string, key?: string): string {
+  const [command, action = 'get', placeholder] = READS[kind] ?? [kind]
+  const operands = [name ?? 'NAME', action, ...(placeholder === undefined ? [] : [key ?? placeholder])]
+  return commandLine(command, operands, database === undefined ? [] : ['--database', database.name ?? 'NAME'], network)
+}
+
+/** Returns the command that prints one entry. `opened` is the id of a job, or else the JSON of a key or index. */
+export function entryCommand(collection: CollectionState, network: string, opened: string): string {
+  // The command line reads such a word as a text, so it needs no quotes.
+  const word = /^"((?!true\b|false\b|null\b)[a-z][\w./:-]*)"$/i.exec(opened)?.[1]
+  return collectionCommand(collection, network, collection.kind === 'work-queue' ? opened : (word ?? opened))
 }
 
 export function streamCommand({ name }: StreamState, network: string): string {

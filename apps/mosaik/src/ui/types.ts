@@ -15,6 +15,7 @@ import type {
   StreamState,
   TimelineEvent,
 } from '../monitor/index.ts'
+import type { ValueType } from './display.ts'
 
 /** The state of the whole network at one moment, as the page receives it. */
 export interface PageState {
@@ -82,8 +83,20 @@ export interface Sample {
   readonly dropped: number
 }
 
+/** What the rows of entries and of jobs have in common. */
+export interface Listing {
+  /** The search that the rows answer. */
+  readonly search: string
+  /** The shell command that prints the entry or job that the window has asked for. */
+  readonly command?: string | undefined
+  /** Whether the collection is online. If not, the rows are the last known state. */
+  readonly isOnline: boolean
+}
+
 /** The entries of a collection that a browser window displays. */
-export interface Rows {
+export interface Rows extends Listing {
+  /** The types that each field has among the collection's first 100 entries. */
+  readonly types: Readonly<Record<string, readonly ValueType[]>>
   /** Names of the columns, such as `key` and `value`. */
   readonly fields: readonly string[]
   /**
@@ -99,8 +112,6 @@ export interface Rows {
   /** For a Vec: its length, and the rows around the index that the window has asked for, whether or not they are in `rows`. */
   readonly list?: { readonly length: number; readonly around: Rows['rows'] }
   readonly version: number
-  /** Whether the collection is online. If not, the rows are the last known state. */
-  readonly isOnline: boolean
 }
 
 /** A job with its data and result as JSON, which is truncated like the fields of `Rows`. */
@@ -110,14 +121,14 @@ export interface JobRow extends JobInfo<string, string> {
 }
 
 /** The jobs of a WorkQueue that a browser window displays. */
-export interface JobRows {
+export interface JobRows extends Listing {
   readonly counts: JobCounts
   readonly jobs: readonly JobRow[]
+  /** Number of jobs in the state, or of those that match the search. It includes those beyond the row limit. */
+  readonly found: number
   /** The job that the window has asked for, whether or not it is in `jobs`. Null if there is no such job. */
   readonly opened: JobRow | null | undefined
   readonly isPaused: boolean
-  /** Whether the queue is online. If not, the jobs are the last known state. */
-  readonly isOnline: boolean
 }
 
 /** The answer to a write that has succeeded. */

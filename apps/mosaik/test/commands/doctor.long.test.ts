@@ -174,7 +174,7 @@ it('names expired tickets as the cause of a stopped database, and does not ask t
     expect(values).toContainEqual(expect.objectContaining({ check: 'log', text: expect.stringContaining('needs a valid ticket') }))
     const [{ advice }] = await mosaik('group vault')
     expect(advice.join(' ')).toContain('the ticket expired')
-    expect(advice.join(' ')).not.toMatch(/Start .* again|group NAME recover/)
+    expect(advice.join(' ')).not.toMatch(/Start .* again|group \S+ recover/)
   }
   await world.run(run, { within: '5m' })
 })

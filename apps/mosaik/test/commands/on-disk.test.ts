@@ -51,8 +51,8 @@ it('the advice for a lost majority has the flag that the recovery needs', { tags
     await start('joe')
     await sleep(world.clock, 20_000)
     const [{ advice }] = await scene.mosaik('group files')
-    const [command] = /group NAME recover[^.]*/.exec(advice.join())
-    const recovered = await scene.mosaik(command.replace('NAME', 'files').replace('TEXT', 'sesame'))
+    const [command] = /group files recover[^.]*/.exec(advice.join())
+    const recovered = await scene.mosaik(command.replace('TEXT', 'sesame'))
     expect(recovered).toMatchObject([{ leader: expect.any(String) }])
   }),
 )

@@ -40,3 +40,17 @@ export async function openPage(browser: Browser, url: string, prepare?: (page: P
   await page.locator('.top').waitFor({ timeout: FIRST_MS })
   return page
 }
+
+/** A global of the browser, in which the callback below runs. */
+declare function getComputedStyle(element: unknown): { readonly backgroundColor: string }
+
+/** Counts the status dots that are green. */
+export function greenDots(page: Page): Promise<number> {
+  return page.locator('.dot').evaluateAll(
+    (dots) =>
+      dots.filter((dot) => {
+        const [red = 0, green = 0, blue = 0] = getComputedStyle(dot).backgroundColor.match(/\d+/g)?.map(Number) ?? []
+        return green > red + 40 && green > blue + 40
+      }).length,
+  )
+}

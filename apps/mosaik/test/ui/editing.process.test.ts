@@ -1,6 +1,6 @@
 /** An operator edits on the page while the program writes. Each case has a collection of its own, and loads the page again. */
 import assert from 'node:assert/strict'
-import { createNetwork, defineCell, defineMap, definePriorityQueue, defineVec, defineWorkQueue, randomId } from '@mosaik/node'
+import { createNetwork, defineCell, defineMap, definePriorityQueue, defineSet, defineVec, defineWorkQueue, randomId } from '@mosaik/node'
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canRun } from '../../../../tools/test/prerequisite.ts'
@@ -71,6 +71,16 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       const { top } = element.getBoundingClientRect()
       return top >= document.querySelector('.top').getBoundingClientRect().bottom && top < innerHeight - 20
     })
+  const focused = () => page.evaluate(() => document.activeElement.getAttribute('aria-label') ?? document.activeElement.textContent)
+  /** Does something that makes the browser ask, and returns the question. */
+  async function answering(isAccepted, action) {
+    const asked = page.waitForEvent('dialog')
+    const done = action()
+    const dialog = await asked
+    await (isAccepted ? dialog.accept() : dialog.dismiss())
+    await done
+    return dialog.message() || dialog.type()
+  }
   async function save() {
     await button('Save').click()
     await editor().waitFor({ state: 'detached' })
@@ -92,7 +102,8 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       expect([await editor().inputValue(), await hasFocus(editor())]).toEqual(['my draft', true])
       await map.remove('b')
       await row('first').waitFor({ state: 'detached' })
-      for (const action of ['Save', 'Remove']) {
+      for (const action of ['Save', 'Yes, remove']) {
+        if (action !== 'Save') await button('Remove').click()
         await Promise.all([page.waitForResponse('**/api/edit'), button(action).click()])
         expect(await refusal()).toContain('somebody has changed the entry')
       }
@@ -174,7 +185,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       expect([await refusal(), cell.get()]).toEqual([expect.stringContaining('nothing was written'), 'newer'])
     })
 
-    it('of a job keeps its focus, and does not remove a job that has run since it was opened', async () => {
+    it('of a job keeps its focus, and does not remove a job that has run since the question was asked', async () => {
       const queue = await queueOf('reruns', ['one', 'two'])
       await runAll(queue, ['one', 'two'], fail)
       await show('reruns')
@@ -184,10 +195,11 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       await queue.remove('one')
       await button('one').waitFor({ state: 'detached' })
       expect(await hasFocus(button('Remove'))).toBe(true)
+      await button('Remove').click()
       await queue.retry('two')
       await runAll(queue, ['two'], fail)
       await page.getByText('It is now failed again').waitFor()
-      await button('Remove').click()
+      await button('Yes, remove').click()
       expect([await refusal(), queue.counts.failed]).toEqual([expect.stringContaining('has run again'), 1])
     })
   })
@@ -222,12 +234,12 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
         await button('Add').click()
         for (const field of ['key', 'value']) {
           await page.locator(`[name=${field}]`).fill('1001')
-          if (type !== undefined) await page.getByLabel(`type of the ${field}`).selectOption(type)
+          await page.getByLabel(`type of the ${field}`).selectOption(type)
         }
         await map.increment(1)
         await save()
       }
-      await add(undefined)
+      await add('text')
       expect(await map.fetch('1001')).toBe('1001')
       await add('number')
       await add('bigint')
@@ -238,6 +250,86 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       await button('Save').click()
       expect(await refusal()).toContain('"1,5" does not fit the type number')
     })
+  })
+
+  describe('a slip', () => {
+    it('does not store a text among numbers, an empty entry, or a value twice', async () => {
+      const map = await mapOf('stock', [['eggs', 6]])
+      await button('eggs').waitFor()
+      await button('Add').click()
+      await page.locator('[name=key]').fill('milk')
+      await editor().fill('3')
+      await button('Save').click()
+      await page.getByRole('alertdialog', { name: 'Which type is the value 3?' }).waitFor()
+      expect(await map.fetch('milk')).toBeUndefined()
+      await button('Store as number').click()
+      await expect.poll(() => map.get('milk')).toBe(3)
+      await db.writer(defineSet('tags')).insert('new')
+      await show('tags')
+      await button('Add').click()
+      await button('Save').click()
+      expect(await refusal()).toContain('the value is empty')
+      await editor().fill('new')
+      await Promise.all([page.getByText('nothing has changed').waitFor(), save()])
+    })
+
+    it('loses neither a draft nor an entry', async () => {
+      const map = await mapOf('slips', [['ann', 'hers'], ['bob', 'his']]) // prettier-ignore
+      await button('ann').click()
+      await editor().fill('my draft')
+      const address = page.url()
+      const slips = [
+        () => button('bob').click(),
+        () => editor().press('Escape'),
+        () => button('Cancel').click(),
+        () => page.getByRole('link', { name: 'Close' }).click(),
+        () => page.evaluate(() => history.back()),
+      ]
+      for (const slip of slips) {
+        expect(await answering(false, slip)).toBe('Discard your changes to ann in slips?')
+        await expect.poll(() => page.url()).toBe(address)
+      }
+      expect(await answering(false, () => page.evaluate(() => location.reload()))).toBe('beforeunload')
+      expect(await editor().inputValue()).toBe('my draft')
+      await answering(true, () => button('bob').click())
+      await button('Remove').click()
+      await page.getByRole('alertdialog', { name: 'Remove bob from slips' }).waitFor()
+      expect(await map.fetch('bob')).toBe('his')
+      await button('Yes, remove').click()
+      await expect.poll(() => [...map]).toEqual([['ann', 'hers']])
+    })
+  })
+
+  it('keeps the focus where the keyboard has worked', async () => {
+    const queue = await queueOf('keys jobs', ['one'])
+    await runAll(queue, ['one'], fail)
+    await mapOf('keys map', [['ann', 'hers']])
+    const press = async (name) => {
+      await button(name).click({ trial: true })
+      await button(name).press('Enter')
+    }
+    await press('ann')
+    await editor().fill('mine')
+    await press('Save')
+    await expect.poll(focused).toBe('ann')
+    await page.getByRole('searchbox').first().fill('keys jobs')
+    await page.locator('#collections a.row', { hasText: 'jobs' }).press('Enter')
+    await expect.poll(focused).toBe('work-queue keys jobs')
+    await press('Pause')
+    await expect.poll(focused).toBe('Resume')
+    for (const name of ['Retry all', 'Remove all']) {
+      await press(name)
+      await page.getByRole('alertdialog').waitFor()
+      await page.keyboard.press('Escape')
+      await expect.poll(focused).toBe(name)
+    }
+    await press('one')
+    await press('Retry')
+    await expect.poll(() => hasFocus(page.locator('.editor'))).toBe(true)
+    await page.keyboard.press('Escape')
+    await page.locator('.editor').waitFor({ state: 'detached' })
+    await page.keyboard.press('Escape')
+    await expect.poll(focused).toBe('shop / keys jobs')
   })
 
   describe('a write', () => {
@@ -270,7 +362,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
         await button(name).hover()
         await page.mouse.down({ clickCount: 2 })
         await page.mouse.up({ clickCount: 2 })
-        expect(await page.locator('.writes li').count()).toBe(0)
+        expect(await page.locator('.writes li, [role=alertdialog]').count()).toBe(0)
       }
       release()
       await editor().fill('whole')
@@ -300,7 +392,9 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
         button(first).evaluate(async (element, text) => {
           element.click()
           await Promise.resolve()
-          return [...document.querySelectorAll('button')].find((each) => each.textContent === text)?.disabled
+          return [...document.querySelectorAll('button')]
+            .find((each) => each.textContent === text)
+            ?.matches(':disabled, [aria-disabled=true]')
         }, second)
       await button('Remove all').click({ trial: true })
       expect(await isDisabledAfter('Remove all', 'Yes, remove')).toBe(true)
@@ -367,6 +461,16 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     })
   })
 
+  it('does not blame somebody else for a write whose answer was lost', async () => {
+    await mapOf('blame', [['a', 'opened']])
+    await button('a').click()
+    await editor().fill('mine')
+    await page.route('**/api/edit', (route) => route.fetch().then(() => route.abort()), { times: 1 })
+    await button('Save').click()
+    await row('mine').waitFor()
+    expect([await refusal(), await page.locator('.editor .cause').count()]).toEqual([expect.stringContaining('may have happened'), 0])
+  })
+
   describe('a search', () => {
     it('finds a key as it is displayed, puts an exact key first, and says where the rows end', async () => {
       const odd = ['say"hi"', String.raw`C:\dir\file`, '"quoted"', 12n, { id: 'x' }]
@@ -389,8 +493,13 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       await show('spaces')
       await search('done ')
       await expect.poll(() => page.locator('.jobs :is(th, td)').allTextContents()).toEqual(['id', 'data', 'done', 'data of done'])
-      await search('padded')
+      const { promise, resolve } = Promise.withResolvers()
+      await page.route('**/api/jobs?*', (route) => promise.then(() => route.continue()))
+      await search('padd')
+      await page.getByText('Searching').waitFor()
+      resolve()
       await expect.poll(firstCells).toEqual(['padded '])
+      expect(await page.getByText('Searching').count()).toBe(0)
     })
   })
 
@@ -445,7 +554,9 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       await db.writer(defineVec('long')).extend(['x'.repeat(20_000), 'short'])
       await show('long')
       await button('0').click()
-      expect(await page.locator('.opened code').textContent()).toMatch(/^mosaik vec long get INDEX --database shop --network-id \S+$/)
+      await expect
+        .poll(() => page.locator('.opened code').textContent())
+        .toMatch(/^mosaik vec long get 0 --database shop --network-id \S+$/)
       expect(await page.getByRole('checkbox').count()).toBe(0)
     })
 
@@ -454,6 +565,10 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       await runAll(queue, ['one'], fail)
       await show('retries')
       await button('one').click()
+      await button('Retry').click()
+      await page.getByText('You have retried this job. It is now waiting.').waitFor()
+      await runAll(queue, ['one'], fail)
+      await page.getByText('You have retried this job. It is now failed again.').waitFor()
       await button('Retry').click()
       await page.getByText('You have retried this job. It is now waiting.').waitFor()
       await runAll(queue, ['one'], () => 'ok')

@@ -12,6 +12,8 @@ it('lists a bounded number of jobs with bounded texts, or the one with an id', (
     expect(list('state=waiting&limit=1')).toMatchObject([{ id: 'new', data: '"to bob"' }])
     expect(list('state=failed&id=long').map(({ data }) => data.length)).toEqual([10_001])
     expect(list('id=lost')).toEqual([])
+    for (const id of ['Mail-kim', 'mail']) await mails.add('x', { id })
+    expect(list('id=mail').map(({ id }) => id)).toEqual(['mail', 'Mail-kim'])
   }))
 
 it('does not change a job that has left the displayed state', () =>

@@ -1,14 +1,15 @@
 /** The page beside three replicas that die, and with a server that hangs. A client writes meanwhile. */
+import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createNetwork, defineMap, randomId } from '@mosaik/node'
+import { createNetwork, defineMap, defineWorkQueue, randomId } from '@mosaik/node'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { canRun } from '../../../../tools/test/prerequisite.ts'
 import { latencyBound, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { Ticks } from '../definitions.ts'
-import { browserPath, launch, NO_BROWSER, openPage } from './browser.ts'
+import { browserPath, greenDots, launch, NO_BROWSER, openPage } from './browser.ts'
 import { kill, LISTEN, processesOf } from './processes.ts'
 
 const TITLE = 'the page in an outage'
@@ -20,7 +21,7 @@ const EVENTUALLY = { timeout: 30_000 * TIME_FACTOR }
 describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined))(TITLE, () => {
   const resources = new AsyncDisposableStack()
   const replicas = new Map()
-  let home, processes, prices, ui
+  let home, processes, prices, mails, ui
   let browser: Browser
   let page: Page
 
@@ -35,14 +36,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
   const headline = () => page.locator('.top nav').textContent()
   const state = () => page.locator('.sheet > header .state').textContent()
   const open = (kind, title) => page.locator(`#${kind}s a.row`, { hasText: title }).click()
-  const greenDots = () =>
-    page.locator('.dot').evaluateAll(
-      (dots) =>
-        dots.filter((dot) => {
-          const [red, green, blue] = getComputedStyle(dot).backgroundColor.match(/\d+/g).map(Number)
-          return green > red + 40 && green > blue + 40
-        }).length,
-    )
+  const button = (name) => page.getByRole('button', { name, exact: true })
 
   beforeAll(async () => {
     home = resources.adopt(mkdtempSync(join(tmpdir(), 'mosaik-page-')), (path) => rmSync(path, { recursive: true }))
@@ -52,6 +46,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await start('ann', 'bob', 'eve')
     prices = client.database('shop').writer(defineMap('prices'))
     await prices.insert('ETH', 3_200, EVENTUALLY)
+    mails = client.database('shop').writer(defineWorkQueue('mails', {}, { attempts: 1 }))
     const ticks = client.streams.consume(Ticks)
     void Array.fromAsync(ticks, () => 0).catch(() => {})
     ui = await processes.startUi()
@@ -79,10 +74,56 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     expect(stopped).toContain('1 group stopped')
   })
 
+  it('names a replica that has stopped gracefully, and shows nothing green until it is back', LONG, async () => {
+    await page.setViewportSize({ width: 390, height: 800 })
+    const exited = once(replicas.get('bob'), 'exit')
+    replicas.get('bob').kill('SIGTERM')
+    await exited
+    await page.locator('#timeline').getByText('bob left').waitFor(EVENTUALLY)
+    await expect.poll(headline, EVENTUALLY).toMatch(/^2 of 3 nodes up.*1 group at risk/)
+    await page
+      .locator('.notices')
+      .getByText(/^Start bob again \(missing for/)
+      .waitFor()
+    expect([await greenDots(page), await page.evaluate(() => document.documentElement.scrollWidth)]).toEqual([0, 390])
+    await open('node', 'bob')
+    expect([await page.locator('.sheet h2').textContent(), await state()]).toEqual(['bob', expect.stringContaining('unreachable for')])
+    await start('bob')
+  })
+
+  it('saves an entry and retries a job, although the leader is killed meanwhile', LONG, async () => {
+    const failMail = async () => {
+      await using _worker = mails.work(() => Promise.reject(new Error('bounced')))
+      await expect(mails.result('kim')).rejects.toThrow('bounced')
+    }
+    await mails.add('hello', { id: 'kim' })
+    await failMail()
+    await open('group', 'shop')
+    const leader = await page.locator('.sheet tr:has(.state:text-is("leader")) a').textContent()
+    await using jobs = await openPage(browser, ui.url)
+    await jobs.locator('#collections a.row', { hasText: 'mails' }).click()
+    await jobs.getByRole('button', { name: 'kim' }).click()
+    const retry = jobs.getByRole('button', { name: 'Retry', exact: true })
+    await retry.click({ trial: true })
+    await open('collection', 'prices')
+    await prices.insert('ADA', 1)
+    await button('ADA').click()
+    await page.locator('textarea').fill('2')
+    await stop(leader)
+    await Promise.all([button('Save').click(), retry.click()])
+    await expect.poll(() => [prices.get('ADA'), mails.get('kim')?.state], EVENTUALLY).toEqual([2, 'waiting'])
+    await failMail()
+    await jobs.getByText('It is now failed again').waitFor()
+    await jobs.getByRole('button', { name: 'Remove', exact: true }).click()
+    await jobs.getByRole('button', { name: 'Yes, remove' }).click()
+    await expect.poll(() => mails.get('kim'), EVENTUALLY).toBeUndefined()
+    await start(leader)
+  })
+
   it('shows the age of its data while its server hangs, and nothing green', LONG, async () => {
     await open('collection', 'prices')
     await page.locator('.entries tr', { hasText: 'ETH' }).waitFor()
-    expect(await greenDots()).toBeGreaterThan(0)
+    await expect.poll(() => greenDots(page), EVENTUALLY).toBeGreaterThan(0)
     using thaw = new DisposableStack()
     ui.child.kill('SIGSTOP')
     thaw.defer(() => ui.child.kill('SIGCONT'))
@@ -90,7 +131,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await prices.insert('SOL', 150)
     await page.getByText(/What you see is \d+ s old/).waitFor()
     latencyBound(performance.now() - frozenAt, 10_000)
-    expect([await greenDots(), await page.title()]).toEqual([0, expect.stringContaining('old data')])
+    expect([await greenDots(page), await page.title()]).toEqual([0, expect.stringContaining('old data')])
     thaw.dispose()
     await page.locator('.entries tr', { hasText: 'SOL' }).waitFor()
     await page.locator('.old-data').waitFor({ state: 'detached' })
@@ -107,6 +148,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await expect.poll(headline, EVENTUALLY).toMatch(/^0 of 3 nodes up.*1 group stopped/)
     await page.getByText('No node reports this collection now').waitFor()
     expect([await state(), await page.locator('textarea').inputValue()]).toEqual(['stopped', '3300'])
+    page.once('dialog', (dialog) => void dialog.accept())
     await open('stream', 'ticks')
     await expect.poll(state).toBe('no producers')
     await page.getByRole('link', { name: 'Close' }).click()

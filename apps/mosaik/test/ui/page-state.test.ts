@@ -1,6 +1,8 @@
 import { uniqueId } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
-import { noticesOf } from '../../page/notices.ts'
+import { groupStatus } from '../../page/health.ts'
+import { isAiling, noticesOf } from '../../page/notices.ts'
+import { urgentAdvice } from '../../src/monitor/advice.ts'
 import { listAlerts } from '../../src/monitor/alerts.ts'
 import { buildOverview } from '../../src/monitor/overview.ts'
 import type { ObservedNode } from '../../src/monitor/observed-node.ts'
@@ -55,7 +57,11 @@ describe('what needs attention', () => {
   it('says how many more may fail where somebody is missing and the group still has enough', () => {
     const five = led('book', ['a', 'b', 'c', 'd', 'e'], ['b'])
     expect(notices(observedNode('a', { groups: [five] }), unreachable(observedNode('b'), 12_000))).toMatchObject([
-      { about: { kind: 'node', id: peer('b') }, title: 'b is missing', text: 'It has been unreachable for 12 s. book may lose 1 more.' },
+      {
+        about: { kind: 'node', id: peer('b') },
+        title: 'b is missing',
+        text: 'Start b again, or check its host. It has been unreachable for 12 s. book may lose 1 more.',
+      },
     ])
   })
 
@@ -91,9 +97,46 @@ describe('what needs attention', () => {
     ])
   })
 
+  it('begins with what to do if a majority is missing, and names the group in the command that recovers it', () => {
+    const members = [member('a'), member('b', { isReachable: false }), member('c', { isReachable: false })]
+    const missing = '1 of 3 voters reachable (2 needed), waiting for 12D3…abcdef; 1 of 2 members (quorum) reachable'
+    const nodes = (name) => [
+      observedNode('a', { groups: [group(name, { members, missing })] }),
+      unreachable(observedNode('b')),
+      unreachable(observedNode('c')),
+    ]
+    expect(notices(...nodes('book'))).toMatchObject([
+      { text: 'Start b, c again. Writes wait: only 1 of 3 voters is up, and 2 are needed.' },
+    ])
+    const advice = (name) => urgentAdvice(look(...nodes(name)).groups[0], NOW).join(' ')
+    expect(advice('book')).toContain('mosaik group book recover')
+    expect(advice('a; b')).toContain(`mosaik group ${uniqueId('a; b').slice(0, 10)} recover`)
+  })
+
+  it('stays while the only node that shows its cause does not report, and ends with the cause', () => {
+    const full = observedNode('a', { disks: [{ path: '/data', free: 0, size: 100, room: 'full' }] })
+    const silent = { ...full, report: undefined, problem: { code: 'ERR_TIMEOUT', message: 'no answer' } }
+    const before = notices(full)
+    expect(before).toMatchObject([{ title: 'A disk of a is full', text: expect.stringMatching(/^Remove data/) }])
+    expect([full, silent, observedNode('a')].map((node) => listAlerts(look(node), NOW, before))).toEqual([before, before, []])
+  })
+
+  it.each([
+    ['healthy', {}, false],
+    ['incomplete', { isReachable: false }, true],
+    ['lagging', { lag: 50_000 }, true],
+  ])('calls a group of five %s, and shows green only if all is well', (text, facts, expected) => {
+    const members = [...['a', 'b', 'c', 'd'].map((name) => member(name)), member('e', facts)]
+    const overview = look(observedNode('a', { groups: [group('book', { role: 'leader', leader: peer('a'), members })] }))
+    const page = pageStateOf(overview, { network: 'test', canWrite: false, now: NOW, trends: createTrends() })
+    expect([groupStatus(page.groups[0]).text, isAiling(page)]).toEqual([text, expected])
+  })
+
   it('counts nodes where many are missing', () => {
     const gone = Array.from({ length: 5 }, (_, i) => unreachable(observedNode(`n-${i}`), 1_000 * (i + 1)))
-    expect(notices(...gone)).toMatchObject([{ title: '5 nodes are missing', text: 'n-4 has been unreachable for 5 s.' }])
+    expect(notices(...gone)).toMatchObject([
+      { title: '5 nodes are missing', text: 'Start them again, or check their hosts. n-4 has been unreachable for 5 s.' },
+    ])
   })
 })
 

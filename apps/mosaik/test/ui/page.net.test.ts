@@ -8,7 +8,7 @@ import { VISITOR } from '../../src/monitor/index.ts'
 import { Locks, Mails, mailsOn, ordersOn } from '../commands/coordination.ts'
 import { Prices, Ticks } from '../definitions.ts'
 import { typed } from '../typed.ts'
-import { browserPath, launch, NO_BROWSER, openPage } from './browser.ts'
+import { browserPath, greenDots, launch, NO_BROWSER, openPage } from './browser.ts'
 
 /** This timeout only catches hangs. */
 const EVENTUALLY = { timeout: 15_000 * TIME_FACTOR }
@@ -132,6 +132,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
   })
 
   it('does not remove an entry that has changed since it was ticked', async () => {
+    page.once('dialog', (dialog) => void dialog.accept())
     await page.getByRole('button', { name: 'Cancel' }).click()
     for (const key of ['BTC', 'ETH']) await page.getByLabel(`Choose ${key}`).check()
     await prices.insert('ETH', 3_400)
@@ -159,7 +160,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     using _calling = setInterval(() => void quote.call(n++).catch(() => {}), 20)
     const cells = (selector: string): Promise<string[]> => page.locator(`${selector} td`).allTextContents()
     const [rate, time] = [expect.stringMatching(/^[1-9]/), expect.stringMatching(/^[\d.]+ ms$/)]
-    await expect.poll(() => cells('#functions'), EVENTUALLY).toEqual([MARKUP, 'ann', 'bob', '', rate, time, time, rate])
+    await expect.poll(() => cells('#functions'), EVENTUALLY).toEqual([`${MARKUP}failing`, 'ann', 'bob', '', rate, time, time, rate])
     await page.locator('.line.calls.drops', { hasText: 'failed/s' }).waitFor({ state: 'attached' })
     await open('function', MARKUP)
     await page.locator('.sheet .cause', { hasText: 'ERR_HANDLER_FAILED' }).waitFor()
@@ -174,6 +175,29 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await page.locator('.sheet .calls').getByRole('link', { name: 'bob' }).click()
     await page.locator('.sheet li', { hasText: MARKUP }).getByText('calls', { exact: true }).waitFor()
     expect(await page.locator('img').count()).toBe(0)
+  })
+
+  it('keeps the alert of a function that is rarely called, counts it, and marks its failure on the chart', async () => {
+    const Rare = defineFunction<number, number>('rare')
+    await using _handler = nodes[0]!.functions.serve(Rare, () => Promise.reject(new Error('broken')))
+    await using rare = nodes[1]!.functions.caller(Rare)
+    await open('function', 'rare')
+    const facts = page.locator('.sheet dl')
+    await facts.getByText('0 calls/s').waitFor()
+    await expect(rare.call(1)).rejects.toThrow()
+    await facts.getByText('1 calls, 1 failed').waitFor()
+    await facts.getByText(/^0 calls\/s, 0 failed/).waitFor()
+    expect(await page.locator('.sheet .cause').allTextContents()).toEqual([expect.stringMatching(/^100 % of the calls of rare fail. Read/)])
+    expect(await page.locator('.first-notice').textContent()).toContain('rare')
+    expect(await page.locator('.figure.bad').textContent()).toMatch(/^[1-9]\d* warnings?$/)
+    expect(await greenDots(page)).toBe(0)
+    const hasRedMark = (canvas) => {
+      const copy = new OffscreenCanvas(canvas.width, canvas.height).getContext('2d')
+      copy.drawImage(canvas, 0, 0)
+      const { data } = copy.getImageData(0, 0, canvas.width, canvas.height)
+      return data.some((red, i) => i % 4 === 0 && red > data[i + 2] + 100)
+    }
+    await expect.poll(() => page.locator('.sheet canvas').evaluate(hasRedMark), EVENTUALLY).toBe(true)
   })
 
   it('shows a merge and the values that it displaced', async () => {
@@ -218,6 +242,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await page.locator('.jobs pre', { hasText: MARKUP }).waitFor()
     expect(await page.locator('img').count()).toBe(0)
     await page.getByRole('button', { name: 'Remove' }).click()
+    await page.getByRole('button', { name: 'Yes, remove' }).click()
     await expect.poll(() => Array.from(mails.jobs('waiting'), ({ id }) => id).toSorted(), EVENTUALLY).toEqual(['bounced', 'new'])
   })
 
@@ -231,7 +256,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await page.locator('.stack', { hasText: MARKUP }).waitFor()
     await page.getByText(/^Finished\d{4}-/).waitFor()
     expect(await page.locator('img').count()).toBe(0)
-    for (const button of ['bounced', 'Pause', 'Retry all', 'waiting 2', 'Remove all']) await click(button)
+    for (const button of ['bounced', 'Pause', 'Retry all', 'Yes, retry', 'waiting 2', 'Remove all']) await click(button)
     expect([mails.isPaused, mails.counts.waiting]).toEqual([true, 2])
     for (const button of ['Yes, remove', 'Resume']) await click(button)
     await expect.poll(() => [mails.isPaused, Array.from(mails.jobs(), ({ id }) => id)], EVENTUALLY).toEqual([false, ['sent']])
