@@ -21,7 +21,8 @@ function examplesOf(path: string): { at: string; code: string }[] {
     const at = `${path}:${text.slice(0, index).split('\n').length}`
     const code = /^```ts\n([^]*?)^```$/m.exec(comment.replaceAll(/^ *\* ?/gm, ''))?.[1]
     expect(code, `${at} needs a ts block`).toBeDefined()
-    return { at, code: code + ASSUMED }
+    const isWholeProgram = /^import \{.*\} from 'mosaik'$/m.test(code)
+    return { at, code: isWholeProgram ? code : code + ASSUMED }
   })
 }
 
