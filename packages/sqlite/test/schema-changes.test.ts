@@ -76,6 +76,22 @@ it.each([
   expect(exec.mock.calls.filter(([sql]) => sql.includes('RESET'))).toHaveLength(reloads)
 })
 
+it('stops reloading the schema when writes and undone trials alternate after a migration', async () => {
+  const member = await withSchema(TENANTS)
+  member.run(['ALTER TABLE tenant1 ADD w'], { level: 7 })
+  const insert = 'INSERT INTO tenant1 (v) VALUES (1)'
+  const alternate = () => {
+    for (let round = 0; round < 4; round++) {
+      member.run([insert, FAILS], { level: 7 })
+      member.run([insert], { level: 7 })
+    }
+  }
+  alternate()
+  using exec = vi.spyOn(DatabaseSync.prototype, 'exec')
+  alternate()
+  expect(exec.mock.calls.filter(([sql]) => /RESET|TRIGGER/.test(sql))).toEqual([])
+})
+
 it.each([
   [['CREATE TABLE t (v)'], 'CREATE TABLE counted (id INTEGER PRIMARY KEY AUTOINCREMENT)'],
   [['CREATE TABLE t (v)', 'INSERT INTO t VALUES (1)', 'ANALYZE'], 'CREATE INDEX i ON t (v)'],

@@ -100,7 +100,10 @@ export class TableTriggers {
     // Only a name with an underscore can be that of a shadow table, and the pragma compiles all views.
     const isShadow = name.includes('_') && this.#prepared(IS_SHADOW).get(name) !== undefined
     const triggers = isShadow ? [] : this.#definitionsOf(name, table.sql)
-    this.#create(triggers.filter(({ event }) => !onlyInserts || event.endsWith(' INSERT')))
+    const needed = triggers.filter(({ event }) => !onlyInserts || event.endsWith(' INSERT'))
+    // A trigger that has outlived an undo must not count as a change, or each undo would cause a reload at the next one.
+    const existing = new Set(this.#triggerRowsOf(name).map((row) => row['name']))
+    this.#create(needed.filter((trigger) => !existing.has(trigger.name)))
     this.#watched.set(name, onlyInserts ? 'inserts' : 'all writes')
     return false
   }
@@ -170,7 +173,11 @@ export class TableTriggers {
   /** Drops the triggers of one table. */
   unwatch(table: string): void {
     this.#settled.delete(table)
-    this.#drop(this.#prepared(`SELECT name ${OWN} AND tbl_name = ?`).all(table))
+    this.#drop(this.#triggerRowsOf(table))
+  }
+
+  #triggerRowsOf(table: string): Record<string, unknown>[] {
+    return this.#prepared(`SELECT name ${OWN} AND tbl_name = ?`).all(table)
   }
 
   /** Drops the triggers of `guardTemporaryIds`. */
@@ -193,14 +200,15 @@ export class TableTriggers {
   unwatchAllByReload(): void {
     this.forget()
     this.#settled.clear()
-    this.#reloadsLeft = 0
+    // The next writes create a few triggers again. If one reload dropped those too, each undone trial would cause a further reload.
+    this.#reloadsLeft = RELOADS_WITH_TRIGGERS
     this.#keepingCounters ??= counterKeeper(this.#db)
     this.#keepingCounters(() => withWritableSchema(this.#db, () => this.#db.exec(`DELETE ${OWN}`)))
   }
 
   /**
    * Must follow each reload of the schema within a command. SQLite parses all triggers again then, which takes
-   * many times as long as the tables themselves. So if that keeps happening, the triggers are dropped until the next checkpoint.
+   * many times as long as the tables themselves. So if that keeps happening, the triggers are dropped until a write or a checkpoint needs them.
    */
   onReload(): void {
     if (this.#reloadsLeft > 0) this.#reloadsLeft--
