@@ -238,7 +238,9 @@ async function play(world, seed) {
   )
   expect(faultsInHistory(events).slice(0, 5)).toEqual([])
   const seen = events.flatMap(({ type, entries = [] }) => (type === 'reset' ? [] : entries))
-  expect(seen.length / service.replies.length).toBeGreaterThan(0.5)
+  const hasReloaded = events.some(({ type, entries = [] }) => type === 'reset' && entries.length > 0)
+  if (hasReloaded) expect(seen.length / service.replies.length).toBeGreaterThan(0.5)
+  else expect(seen).toHaveLength(service.replies.length)
 }
 
 const SEEDS = Array.from({ length: 30 }, (_, i) => i + 1)
