@@ -11,6 +11,18 @@ import { CROWDED, MAX_WAIT_MS, tooLate } from './turns.ts'
 
 /** A turn stays open for some commit rounds, so that its own round takes a small share also on a slow network or a busy host. */
 const OPEN = { rounds: 4, minMs: 20, maxMs: 250 }
+/** Limit for a line's places in the queue. A place that finds no transaction waiting delays other writers by a commit round. */
+const MAX_LINE_PLACES = 64
+
+/** A place in the writers' queue that the line has asked for. */
+interface Place {
+  /** Monotonic time of the request. */
+  readonly askedAt: number
+  /** Number of the latest call at that time. */
+  readonly called: number
+  /** Number of the latest call that relies on this place, and that fails if the request fails. */
+  covers: number
+}
 
 interface Waiter {
   /** Position among all calls of this line, from 1. */
@@ -19,7 +31,7 @@ interface Waiter {
   readonly cancelTimer: () => void
 }
 
-/** The waiting transactions of a client with `shareCommits`. Together they have one place in the writers' queue. */
+/** The waiting transactions of a client with `shareCommits`. They share their places in the writers' queue. */
 export class Line implements TurnHost {
   readonly #calls: SqlCalls
   readonly #takePlace: () => Promise<Writer>
@@ -27,7 +39,10 @@ export class Line implements TurnHost {
   readonly #waiting = new Set<Waiter>()
   #turn: SharedTurn | undefined
   #openMs: number = OPEN.minMs
-  #isAsking = false
+  /** The places that have not reached the head yet, oldest first. */
+  #places: Place[] = []
+  /** Number of transactions that the current turn has begun. */
+  #admitted = 0
   /** Number of the latest call. */
   #called = 0
   /** Number of the latest call at the time when the current turn was asked for. */
@@ -70,10 +85,14 @@ export class Line implements TurnHost {
     if (first === undefined) return undefined
     const seat = new SharedSeat(this.#calls, turn, first.number > this.#calledBeforeTurn)
     this.#remove(first).resolve(seat)
+    this.#admitted++
     return seat
   }
 
+  /** Asks for as many turns as the waiting transactions need. With a single place, each turn would wait for all other writers again. */
   onClosed(): void {
+    const turns = Math.min(MAX_LINE_PLACES, Math.ceil(this.#waiting.size / Math.max(1, this.#admitted)))
+    while (this.#places.length < turns) this.#addPlace()
     this.#ask()
   }
 
@@ -81,20 +100,33 @@ export class Line implements TurnHost {
     this.#openMs = Math.min(OPEN.maxMs, Math.max(OPEN.minMs, OPEN.rounds * ms))
   }
 
-  /** The next place is an ordinary waiter in the queue, so it also evicts a transaction of this client that hangs. */
+  /** Makes sure that the latest call has a place. Calls share one only if they come close together, so that each gets its whole timeout. */
   #ask(): void {
-    if (this.#isAsking || this.#turn?.isOpen === true || this.#waiting.size === 0) return
-    const called = this.#called
-    this.#isAsking = true
+    if (this.#turn?.isOpen === true || this.#waiting.size === 0) return
+    const newest = this.#places.at(-1)
+    if (newest?.covers === this.#called) return
+    if (newest !== undefined && this.#calls.endpoint.clock.monotonic() - newest.askedAt <= OPEN.maxMs) newest.covers = this.#called
+    else if (this.#places.length < MAX_LINE_PLACES) this.#addPlace()
+  }
+
+  /** A place is an ordinary waiter in the queue, so it also evicts a transaction of this client that hangs. */
+  #addPlace(): void {
+    const place: Place = { askedAt: this.#calls.endpoint.clock.monotonic(), called: this.#called, covers: this.#called }
+    this.#places.push(place)
+    const forget = (): void => {
+      this.#places = this.#places.filter((other) => other !== place)
+    }
     const onTurn = (writer: Writer): void => {
-      this.#isAsking = false
-      this.#calledBeforeTurn = called
+      if (this.#turn?.isOpen === true) this.#turn.storeNow() // it has lost its place
+      forget()
+      this.#calledBeforeTurn = place.called
+      this.#admitted = 0
       this.#turn = new SharedTurn(this.#calls, writer, this, this.#openMs)
       this.#turn.advance()
     }
     const onFailure = (error: Error): void => {
-      this.#isAsking = false
-      this.#failUpTo(called, error)
+      forget()
+      this.#failUpTo(place.covers, error)
       this.#ask()
     }
     withoutContext(() => void this.#takePlace().then(onTurn, onFailure))
