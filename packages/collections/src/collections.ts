@@ -1,5 +1,5 @@
 import { type GroupId, type MetricsScope, MosaikError, shortId, uniqueId } from '@mosaik/core'
-import { check, type GroupCondition, metricsScope, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
+import { check, type GroupCondition, markLayerFactory, metricsScope, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
 import type { Groups } from '@mosaik/raft'
 import type { ClientGroups, FeedSink, GroupClient } from '@mosaik/raft/internal'
 import { ClientLog } from './database/client/client-log.ts'
@@ -44,10 +44,16 @@ export function createCollections(
   opened.add(groups)
   return new NodeCollections(groups, limits)
 }
+markLayerFactory(createCollections, 'collections')
 
 /** Does what `network.database` does, for a result of `createCollections`. The database closes with `collections`. */
 export function openDatabase(collections: Collections, name: string, options?: DatabaseOptions): Database {
   if (collections instanceof NodeCollections) return withoutContext(() => collections.database(name, options))
+  if (collections === undefined)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      'the first argument of openDatabase is undefined; if the node lacks the layer collections, add groups: createGroups and collections: createCollections to its layers',
+    )
   throw new MosaikError('ERR_INVALID_OPTION', 'the first argument of openDatabase must be a result of createCollections')
 }
 

@@ -1,5 +1,5 @@
 import { type Duration, MosaikError } from '@mosaik/core'
-import { check, createClosing, type OptionNames, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
+import { check, createClosing, markLayerFactory, type OptionNames, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
 import type { Discovery } from '@mosaik/discovery'
 import {
   CALLER_NAMES, callerSettings, checkTimeout, DEFINITION_NAMES, drainTimeout, FUNCTIONS_NAMES, HANDLER_NAMES, handlerSettings, TYPES_NAMES,
@@ -22,6 +22,7 @@ const DEFAULT_TIMEOUT_MS = 30_000
 export function createFunctions(discovery: Discovery, options?: FunctionsOptions): Functions {
   return new NodeFunctions(discovery, options)
 }
+markLayerFactory(createFunctions, 'functions')
 
 interface Sides {
   readonly context: FunctionsContext

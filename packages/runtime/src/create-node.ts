@@ -2,7 +2,7 @@ import { type Endpoint, silentLogger } from '@mosaik/core'
 import { check, mustAwait, systemEnvironment, warnUnknownOptions, withoutContext } from '@mosaik/core/internal'
 import { systemDisk } from '@mosaik/core/system'
 import { SignalCloser } from './close-on-signal.ts'
-import { openDataDirectory } from './data-directory.ts'
+import { assertHasNoStores, openDataDirectory } from './data-directory.ts'
 import {
   assertBootstrapIsUsed,
   assertDataDirIsUsed,
@@ -22,9 +22,6 @@ import { discoveryOptions, groupsOptions, NETWORK, withDefaults } from './option
 import type { AnyNodeOptions, BaseNode, Environment, GroupsSettings, LayerOptions, MosaikNode, NodeOptions } from './types.ts'
 import { warnIfNoPeers } from './warn-no-peers.ts'
 
-const STORES_WITHOUT_LAYER =
-  '%s has the stores of groups, but this node lacks the layer groups, so nothing serves them or backs them up; add the layer, or move the stores'
-
 /**
  * Starts a node that has only the given layers. It takes the options of `createNetwork`, and behaves like its result. Resolves as
  * soon as the node is listening; it continues to discover peers in the background.
@@ -33,7 +30,10 @@ const STORES_WITHOUT_LAYER =
  * await using node = await createNode('my-app', { streams: createStreams }, { env: true, closeOnSignal: true })
  * ```
  *
- * Rejects like `createNetwork`, and with `ERR_INVALID_OPTION` if `collections` or an option needs a layer that is missing.
+ * Rejects like `createNetwork`, and with `ERR_INVALID_OPTION` if:
+ * - a layer is set to anything other than its own function, such as a wrapper of that function;
+ * - `collections` or an option needs a layer that is missing;
+ * - the data directory has the stores of groups, but the layer `groups` is missing.
  */
 export function createNode<L extends Layers>(
   name: string,
@@ -48,22 +48,23 @@ const ofNode = mustAwait('createNode', NODE_MEMBERS)
 async function start(name: string, layers: Layers, given: AnyNodeOptions | undefined): Promise<BaseNode> {
   checkLayers(layers, check.options('options', given))
   const { caller = 'createNode' } = layers
+  const hasGroups = layers.groups !== undefined
   const known = { ...NETWORK, of: caller }
   const env = environmentOf(given ?? {})
   warnUnknownOptions(silentLogger, known, given) // refuses a misspelt secret before a port opens; the warnings need the endpoint
   assertVariablesAreSpelt(env, systemEnvironment())
   if (given?.env !== false) assertSecretIsUsed(given ?? {}, env ?? systemEnvironment())
-  const options = env === undefined ? (given ?? {}) : withEnvironment(given ?? {}, env)
+  const options = env === undefined ? (given ?? {}) : withEnvironment(given ?? {}, env, hasGroups)
   const { closeOnSignal = false, zeroConfig = false, inspect } = options
   using starting = whileStarting(check.having('signal', options.signal, ['throwIfAborted', 'addEventListener']))
   const discovery = discoveryOptions(options)
   const streams = check.options('streams', options.streams)
   const functions = check.options('functions', options.functions)
-  const completed = withGroupVariables(options, systemEnvironment())
+  const completed = withGroupVariables(options, systemEnvironment(), hasGroups)
   const groups = groupsOptions(completed)
   const isClient = groups.client === true
   const used = isClient ? { ...options, dataDir: false as const } : options
-  assertDataDirIsUsed(env, systemEnvironment(), used, caller)
+  if (hasGroups) assertDataDirIsUsed(env, systemEnvironment(), used, caller)
   assertBootstrapIsUsed(env, systemEnvironment(), given ?? {}, caller)
   const { dataDir = false } = used
   const memoryLimit = memoryLimitOf('memoryLimit', completed.memoryLimit)
@@ -71,6 +72,7 @@ async function start(name: string, layers: Layers, given: AnyNodeOptions | undef
   const data = dataDir === false ? undefined : await openDataDirectory(systemDisk, check.text('dataDir', dataDir), options.secretKey)
   let endpoint: Endpoint | undefined
   try {
+    if (!hasGroups && data !== undefined) assertHasNoStores(data)
     const opened = await openEndpoint(
       name,
       data === undefined ? options : { ...options, secretKey: data.secretKey },
@@ -81,8 +83,6 @@ async function start(name: string, layers: Layers, given: AnyNodeOptions | undef
     warnUnknownOptions(endpoint.logger, known, given)
     for (const line of ignoredVariables(env, systemEnvironment(), used, caller)) endpoint.logger.warn('%s', line)
     for (const line of suspectSettings(name, used, systemEnvironment())) endpoint.logger.warn('%s', line)
-    if (layers.groups === undefined && data !== undefined && data.groups.stored.length > 0)
-      endpoint.logger.warn(STORES_WITHOUT_LAYER, data.groups.path)
     const settings = {
       discovery: discoveryOptions({ discovery, bootstrap: opened.taken }),
       streams,

@@ -1,4 +1,4 @@
-import { generateSecretKey, MosaikError, secretKey, seedOf } from '@mosaik/core'
+import { generateSecretKey, isUniqueId, MosaikError, secretKey, seedOf } from '@mosaik/core'
 import type { Disk, SecretKey } from '@mosaik/core'
 import { diskTroubleOf, retryingBusyFiles } from '@mosaik/core/internal'
 import { systemClock } from '@mosaik/core/system'
@@ -40,6 +40,15 @@ export async function openDataDirectory(disk: Disk, path: string, given: SecretK
       cause,
     })
   }
+}
+
+/** Throws `ERR_INVALID_OPTION` if the directory has stores. A node without groups would not report them, so a backup would silently omit them. */
+export function assertHasNoStores({ groups }: DataDirectory): void {
+  if (!groups.stored.some(isUniqueId)) return
+  throw new MosaikError(
+    'ERR_INVALID_OPTION',
+    `${groups.path} has the stores of groups, but this node lacks the layer groups, so nothing would serve them or back them up; add groups: createGroups to its layers, or move the stores out of the data directory`,
+  )
 }
 
 class UnusableKey extends Error {}

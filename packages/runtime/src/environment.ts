@@ -39,7 +39,7 @@ const VARIABLES: readonly string[] = [
  * Completes the options from environment variables. Options that the caller has set take precedence, except that
  * bootstrap addresses from both are combined. Throws `ERR_INVALID_OPTION` for an invalid value.
  */
-export function withEnvironment(options: AnyNodeOptions, env: Environment): AnyNodeOptions {
+export function withEnvironment(options: AnyNodeOptions, env: Environment, hasGroups: boolean = true): AnyNodeOptions {
   const [listen, announce] = [listIn(env, 'MOSAIK_LISTEN'), listIn(env, 'MOSAIK_ANNOUNCE')]
   const memory = booleanVariable(env, 'MOSAIK_IN_MEMORY') === true ? (false as const) : undefined
   const fromEnvironment = {
@@ -50,7 +50,10 @@ export function withEnvironment(options: AnyNodeOptions, env: Environment): AnyN
   }
   const peers = listIn(env, bootstrapVariable(env))
   for (const peer of peers) check.target(bootstrapVariable(env), peer)
-  return { ...withDefaults(withGroupVariables(options, env), fromEnvironment), bootstrap: [options.bootstrap ?? [], peers].flat() }
+  return {
+    ...withDefaults(withGroupVariables(options, env, hasGroups), fromEnvironment),
+    bootstrap: [options.bootstrap ?? [], peers].flat(),
+  }
 }
 
 /** Throws `ERR_INVALID_OPTION` if the option `secret: false` would open a network that the environment is meant to close. */
@@ -120,8 +123,13 @@ function bootstrapVariable(env: Environment): string {
   return listIn(env, 'MOSAIK_PEERS').length > 0 ? 'MOSAIK_PEERS' : 'MOSAIK_BOOTSTRAP'
 }
 
-/** Completes the options from the variables that apply even without the option `env`. Throws `ERR_INVALID_OPTION`. */
-export function withGroupVariables(options: AnyNodeOptions, env: Environment): AnyNodeOptions {
+/**
+ * Completes the options from the variables that apply even without the option `env`. A node without groups reads only `MOSAIK_CLIENT`,
+ * which also concerns its data directory and its ports. Throws `ERR_INVALID_OPTION`.
+ */
+export function withGroupVariables(options: AnyNodeOptions, env: Environment, hasGroups: boolean = true): AnyNodeOptions {
+  const client = options.client ?? booleanVariable(env, 'MOSAIK_CLIENT')
+  if (!hasGroups) return withDefaults(options, { client })
   const groups = withRejectedEntry(withCompatibility(options.groups, env), env)
   return withDefaults(
     { ...options, ...(groups !== undefined && { groups }) },
@@ -129,7 +137,7 @@ export function withGroupVariables(options: AnyNodeOptions, env: Environment): A
       replicas: options.replicas ?? membersVariable(env, 'MOSAIK_REPLICAS'),
       quorum: options.quorum ?? membersVariable(env, 'MOSAIK_QUORUM'),
       existing: options.existing ?? booleanVariable(env, 'MOSAIK_EXISTING'),
-      client: options.client ?? booleanVariable(env, 'MOSAIK_CLIENT'),
+      client,
       zone: env['MOSAIK_ZONE']?.trim() || undefined,
       memoryLimit: options.memoryLimit ?? memoryLimitOf('MOSAIK_MEMORY_LIMIT', env['MOSAIK_MEMORY_LIMIT']?.trim() || undefined),
     },

@@ -3,11 +3,14 @@
  * only those that it uses.
  */
 import { type Duration, MosaikError } from '@mosaik/core'
-import { check, type OpenGroup } from '@mosaik/core/internal'
+import { check, layerOfFactory, type OpenGroup } from '@mosaik/core/internal'
 import type { Discovery } from '@mosaik/discovery'
 import type { Inspected } from '@mosaik/inspect'
 
-/** The layers of a node, each given by the function that creates it. Every node also has an endpoint and a discovery. */
+/**
+ * The layers of a node, each given by the function that creates it. Pass that function itself, not a wrapper. Every node also has an
+ * endpoint and a discovery.
+ */
 export interface Layers {
   /** `createStreams` */
   readonly streams?: (discovery: Discovery, options: never) => StreamsLayer
@@ -63,11 +66,23 @@ export function checkLayers(layers: Layers, options: { readonly [Name in LayerNa
   }
   for (const name of LAYER_NAMES) {
     const create = check.callback(`the layer ${name}`, layers[name])
+    if (create !== undefined) checkFactory(name, create)
     if (create === undefined && options[name] !== undefined)
       refuse(`the option ${name} is set, but the node lacks that layer; add ${name}: ${FACTORIES[name]} to its layers`)
   }
   if (layers.collections !== undefined && layers.groups === undefined)
     refuse('the layer collections runs on groups, which the node lacks; add groups: createGroups to its layers')
+}
+
+/** A wrapper could drop the options through which a layer gets its data directory, `replicas` and memory limit. */
+function checkFactory(name: LayerName, create: object): void {
+  const created = layerOfFactory(create)
+  if (created === name) return
+  const factory = FACTORIES[name]
+  if (created !== undefined) refuse(`the layer ${name} is set to the function that creates ${created}; pass ${name}: ${factory}`)
+  refuse(
+    `the layer ${name} is set to a function other than ${factory}; pass ${name}: ${factory} itself, without a wrapper, and put its options into the third argument`,
+  )
 }
 
 function refuse(message: string): never {

@@ -50,12 +50,23 @@ it.each([
   [[createStreams], {}, 'the layers are not an object'],
   [{ env: true }, {}, 'env is not a layer'],
   [{ streams: true }, {}, 'the layer streams is true'],
+  [{ groups: (discovery) => createGroups(discovery, { zone: 'a' }) }, {}, 'pass groups: createGroups itself'],
+  [{ groups: createGroups, collections: (groups) => createCollections(groups) }, {}, 'put its options into the third argument'],
+  [{ streams: createFunctions }, {}, 'the function that creates functions; pass streams: createStreams'],
+  [{ groups: createCollections }, {}, 'the function that creates collections; pass groups: createGroups'],
   [{ collections: createCollections }, {}, 'add groups: createGroups'],
   [{ streams: createStreams }, { functions: { timeout: '1s' } }, 'add functions: createFunctions'],
 ])('the layers %o with the options %j are refused', async (layers, options, text) => {
   await using world = simWorld({ seed: 1 })
   const refusal = { code: 'ERR_INVALID_OPTION', message: expect.stringContaining(text) }
   await expect(nodeOn(await world.endpoint('shop'), layers, options)).rejects.toMatchObject(refusal)
+})
+
+it('openDatabase names the layer that the node lacks', async () => {
+  await using world = simWorld({ seed: 1 })
+  const node = await world.run(nodeOn(await world.endpoint('shop'), { groups: createGroups }))
+  expect(() => openDatabase(node.collections, 'orders')).toThrow('lacks the layer collections')
+  await world.run(node.close())
 })
 
 it('a layer that fails to start closes those before it, and leaves the endpoint usable', async () => {

@@ -187,6 +187,7 @@ it('checks its options', () =>
   withPods(async ({ add }) => {
     const { network } = await add('x')
     expect(() => openSql(Promise.resolve(network), { key })).toThrow('not a network')
+    expect(() => openSql({ discovery: network.discovery }, { key })).toThrow('needs the layer groups')
     expect(() => openSql(network)).toThrow(expect.objectContaining({ code: 'ERR_INVALID_OPTION' }))
     for (const [name, value] of Object.entries({ intMode: 'big', copy: 0, machine: {}, resubmit: true }))
       expect(() => openSql(network, { key, [name]: value })).toThrow(name)
