@@ -7,7 +7,7 @@ import type { GroupKey } from '@mosaik/raft'
 import { declareAct } from '@mosaik/raft/internal'
 import type { NetworkClient } from '../connect.ts'
 import type { CollectionState } from '../monitor/index.ts'
-import { sanitize } from '../terminal/text.ts'
+import { oneLine } from '../terminal/text.ts'
 
 /** Maximum number of members that are asked, one after the other. */
 const TRIES = 5
@@ -42,7 +42,7 @@ export async function declare(client: NetworkClient, { group, key }: Audited, ac
       failure ??= error as Error
     }
   }
-  if (failure !== undefined) client.logger.warn('no replica has confirmed "%s" for its audit trail: %s', act, sanitize(failure.message))
+  if (failure !== undefined) client.logger.warn('no replica has confirmed "%s" for its audit trail: %s', act, oneLine(failure.message))
 }
 
 /** Returns the reachable members: the leader, then the voters, then the others. An observer may be another command. */
