@@ -56,6 +56,7 @@ export function runningAmong(ends: PageStream['producers'], nodes: readonly Page
 export function streamStatus(stream: PageStream, nodes: readonly PageNode[]): Status {
   const { producers, consumers, rate, trend } = stream
   if (runningAmong(producers, nodes).length === 0) return { tone: 'bad', text: 'no producers' }
+  if (stream.loss === 'past') return { tone: 'warn', text: 'lost items' }
   if (isDropping(stream)) return { tone: 'bad', text: 'loses items' }
   if (rate === undefined) return { tone: 'quiet', text: 'unknown' }
   if (runningAmong(consumers, nodes).length === 0) return { tone: 'quiet', text: 'no consumers' }

@@ -101,10 +101,65 @@ describe('a watched network', () => {
     )
   })
 
-  it('ends the alert after a minute of successful calls, or after ten minutes without a call', () => {
+  const told = (rounds) => rounds.map(([alert]) => alert && `${alert.severity}: ${alert.title}`)
+
+  it('ends the alert after three successful calls, or after ten minutes without a call', () => {
     const lasts = (later, seconds) =>
       watch(seconds, (second) => serving(second === 0 ? failure : later)).findIndex((alerts) => alerts.length === 0)
-    expect([lasts(success, 70), lasts(none, 610)]).toEqual([60, 601])
+    expect([lasts(success, 70), lasts(none, 610)]).toEqual([3, 601])
+    const results = [failure, failure, failure, failure, success, success, success]
+    const rounds = watch(20, (second) => serving(results[second] ?? none))
+    expect(rounds.map((alerts) => alerts.length)).toEqual([...Array(6).fill(1), ...Array(14).fill(0)])
+  })
+
+  it.each([1, 5, 90])('has a steady alert for a function that is called every %d s, and fails every second call', (every) => {
+    const resultOf = (call) => (call % 2 === 0 ? failure : success)
+    const rounds = watch(Math.max(130, 8 * every), (second) => serving(second % every === 0 ? resultOf(second / every) : none))
+    expect(new Set(rounds.map(([alert]) => alert?.severity))).toEqual(new Set(['critical']))
+  })
+
+  it('keeps the alert of a function that fails every tenth call, until 19 calls have succeeded', () => {
+    const rounds = watch(130, (second) => serving(second % 10 === 0 && second <= 100 ? failure : success))
+    expect(rounds.slice(10).map((alerts) => alerts.length)).toEqual([...Array(109).fill(1), ...Array(11).fill(0)])
+  })
+
+  it('is critical at once if a busy function begins to fail every call, and calm as soon as it works again', () => {
+    const rounds = watch(72, (second) => serving(second >= 60 && second < 70 ? calls(0, { ERR_HANDLER_FAILED: 5 }) : calls(5)))
+    expect(told(rounds).slice(59)).toEqual([
+      undefined,
+      ...Array(10).fill('critical: 100 % of the calls of quote fail'),
+      undefined,
+      undefined,
+    ])
+  })
+
+  /** A producer and its consumers. The producer counts `dropped` items, but none for a consumer that it still lists. */
+  const ticking = (consumers, dropped) => [
+    observedNode('a', {
+      streams: [stream('ticks', 'producer', { rate: traffic(50, dropped), peers: consumers.map((name) => channel(name)) })],
+    }),
+    ...consumers.map((name) => observedNode(name, { streams: [stream('ticks', 'consumer')] })),
+  ]
+
+  it.each([2, 3])('has no alert for an item that was dropped in second 2, if a consumer is gone in second %d', (goneAt) => {
+    const rounds = watch(6, (second) => ticking(second < goneAt ? ['c1', 'c2'] : ['c1'], second === 2 ? 0.9 : 0))
+    expect(rounds.flat()).toEqual([])
+  })
+
+  it('tells a past loss of a consumer that still runs as a count, and only warns of it after 15 s', () => {
+    const rounds = told(watch(63, (second) => ticking(['c1', 'c2'], second === 2 ? 7 : 0)))
+    expect([3, 16, 17, 61, 62].map((second) => rounds[second])).toEqual([
+      ...Array(2).fill('critical: ticks has lost 7 items'),
+      ...Array(2).fill('warning: ticks has lost 7 items'),
+      undefined,
+    ])
+  })
+
+  it('ends the alert about a slow consumer when that consumer leaves', () => {
+    const rate = traffic(90, 20)
+    const slow = [observedNode('a', { streams: [stream('ticks', 'producer', { rate, peers: [channel('c1'), channel('c2', { rate })] })] })]
+    const rounds = watch(2, (second) => (second === 0 ? slow : ticking(['c1'], 0)))
+    expect(told(rounds)).toEqual(['critical: ticks loses 20 items per second', undefined])
   })
 
   it('keeps the alert and the cause of a loss of items between bursts', () => {

@@ -10,7 +10,7 @@ import { createRoster } from '../src/monitor/roster.ts'
 import { timelineOf } from '../src/monitor/timeline.ts'
 import { pageStateOf } from '../src/ui/page-state.ts'
 import { createTrends } from '../src/ui/trends.ts'
-import { group, member, NOW, observedNode, peer } from './reports.ts'
+import { group, member, NOW, observedNode, peer, stream, unreachable } from './reports.ts'
 
 const pageOf = (overview, now) => pageStateOf(overview, { network: 'net', canWrite: false, now, trends: createTrends() })
 
@@ -91,6 +91,28 @@ describe('a group whose voters have all stopped', () => {
     expect(after([0, serving(shops)], [1, []], [6, [restarted('shop-1')]], [7, []])).toEqual([
       expect.stringMatching(/Start shop-1, shop-2, shop-3 again \(missing for up to 6 s\)/),
     ])
+  })
+
+  it('does not ask for a voter that was replaced before they stopped', () => {
+    const producing = (names) =>
+      serving(names, { isDurable: true }).map((node) => ({ ...node, streams: new Set([stream('ticks', 'producer').id]) }))
+    const killed = unreachable(producing(NAMES)[2], 0)
+    const [a, b, successor] = producing(['a', 'b', 'd'])
+    const whole = [a, b, { ...successor, startedAt: NOW + 5_000 }, killed]
+    expect(after([0, producing(NAMES)], [30, whole])).toEqual([])
+    expect(after([0, producing(NAMES)], [30, whole], [87, [killed]], [90, [killed]])).toEqual([
+      'book cannot be written to. Start a, b, d again (missing for 3 s). No running node is a member of it.',
+    ])
+  })
+
+  it('does not promise that a start brings back data that was only in memory', () => {
+    const [inMemory, onDisk] = [false, true].map(
+      (isDurable) => after([0, serving(NAMES, { isDurable })], [1, []], [60, [restarted('other')]])[0],
+    )
+    expect(inMemory).toMatch(
+      /or restart mosaik ui if you have retired this service. Its data was only in memory.* only a backup brings it back/,
+    )
+    expect(onDisk).toMatch(/Start a, b, c again \(missing for 59 s\)\. No running node/)
   })
 
   it('is stopped as soon as no poll can connect, and waits for a voter that is starting', () => {

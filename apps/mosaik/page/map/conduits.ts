@@ -25,10 +25,10 @@ export function conduitsOf({ streams, functions }: Pick<PageState, 'streams' | '
     ...streams.map((stream): Conduit => ({
       ...stream,
       kind: 'stream',
-      edges: stream.edges.map((edge) => ({
-        ...edge,
-        rate: edge.rate && { items: edge.rate.items, dropped: stream.recent?.routes[routeOf(edge)] ?? edge.rate.dropped },
-      })),
+      edges: stream.edges.map((edge) => {
+        const lately = stream.loss === 'ongoing' ? stream.recent?.routes[routeOf(edge)] : undefined
+        return { ...edge, rate: edge.rate && { items: edge.rate.items, dropped: lately ?? edge.rate.dropped } }
+      }),
     })),
     ...functions.map(({ id, callers, handlers, total, edges, isFailing, recent }): Conduit => ({
       kind: 'function',

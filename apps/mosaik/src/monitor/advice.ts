@@ -10,6 +10,8 @@ export const MIN_SAFE_VOTERS = 3
 /** Maximum number of different reasons that the advice on one group quotes. */
 const MAX_QUOTED = 4
 const ORIGINS = { founded: 'founded', recovered: 'recovered by recover()', restored: 'restored from a backup' } as const
+const LOST_WITH_MEMORY =
+  ', or restart mosaik ui if you have retired this service. Its data was only in memory: if they have stopped, only a backup brings it back.'
 
 export const CONFLICT_STEPS = '"End a conflict" in docs/lost-disks.md'
 export const ENDING_A_CONFLICT: string = `First check that every replica has its volume mounted. Then compare the data of the sides, because one that waits may be the current one. Stop all members of the side that you give up, move their data directories away, and start them with MOSAIK_EXISTING=true. Do not delete those directories: ${CONFLICT_STEPS} has the steps, and saves their writes.`
@@ -81,11 +83,12 @@ function adviceOn(group: GroupState, now: number): Advice {
   if (health === 'at-risk' && learners.length > 0) {
     steps.push(`Wait for ${namesOf(learners)} to get a vote: a learner must catch up first, and needs a disk if the voters have one.`)
   }
-  if (gone.length > 0) steps.push(`Start ${namesOf(gone)} again${sinceOf(gone, now)}.`)
+  const isLost = group.wasInMemory === true && members.every(({ isReachable }) => !isReachable)
+  if (gone.length > 0) steps.push(`Start ${namesOf(gone)} again${sinceOf(gone, now)}${isLost ? LOST_WITH_MEMORY : '.'}`)
   if (starting.length > 0) steps.push(`Wait for ${namesOf(starting)} to finish starting.`)
   if (cutOff.length > 0)
     steps.push(`Check for a firewall or an expired ticket: the other members cannot reach ${namesOf(cutOff)}, but this node can.`)
-  if (health === 'stopped' && group.isStalled !== true && gone.length > 0) {
+  if (health === 'stopped' && group.isStalled !== true && !isLost && gone.length > 0) {
     steps.push(
       `Check that their volumes are mounted. If their disks are lost for good, start replacements with empty data directories, and then run: ${recoverCommand(group)}. Writes that only those disks had are then lost. If such a disk turns up later, move its data directory away. docs/lost-disks.md has the steps.`,
     )

@@ -125,10 +125,11 @@ function clientAlerts({ clients, groups }: Overview): readonly Alert[] {
 }
 
 function streamAlert(stream: StreamState, now: number): Alert {
-  const { id, recent } = stream
-  const title = `${titleOf(stream)} loses ${formatCount(recent?.lastRate ?? droppedPerSecond(stream))} items per second`
+  const { id, recent, loss } = stream
+  const rate = loss === 'past' ? 0 : droppedPerSecond(stream)
+  const amount = rate > 0 ? `loses ${formatCount(rate)} items per second` : `has lost ${plural(recent?.count ?? 0, 'item')}`
   const text = `${recent?.cause ?? remedyForLoss(stream)}${ageOf(recent, 'loss', now)}`
-  return { severity: 'critical', about: { kind: 'stream', id }, title, text }
+  return { severity: loss === 'past' ? 'warning' : 'critical', about: { kind: 'stream', id }, title: `${titleOf(stream)} ${amount}`, text }
 }
 
 function ageOf(recent: RecentFailures | undefined, event: string, now: number): string {

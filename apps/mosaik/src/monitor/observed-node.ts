@@ -26,6 +26,8 @@ export interface ObservedNode {
   readonly isNew?: boolean
   /** Whether the node was last known as a voter of a group on which nobody reports now. It is not another voter's replacement. */
   readonly isRememberedVoter?: boolean
+  /** The groups of which the node is remembered as a voter, and that no member had on disk. */
+  readonly hadInMemory?: ReadonlySet<GroupId>
   readonly rtt: number | undefined
   readonly drift: number | undefined
   readonly report: NodeReport | undefined

@@ -16,6 +16,8 @@ type Voter = Pick<ObservedNode, 'peerId' | 'label' | 'version' | 'mosaik' | 'sta
 interface KnownGroup {
   readonly title: { readonly kind: string; readonly name: string } | undefined
   readonly voters: readonly Voter[]
+  /** Whether a member has had it on disk. */
+  readonly isDurable: boolean
   /** Whether it has had a store on disk, or several voters. Any other group simply ends with its only process. */
   readonly outlivesVoters: boolean
   /** Time since which one of its voters has run without it, ms since the epoch. */
@@ -28,7 +30,7 @@ export interface Roster {
    * has just restarted still counts as a member of its groups.
    */
   complete(catalog: readonly ObservedNode[], former: readonly FormerNode[], now: number): readonly ObservedNode[]
-  /** Forgets the voters that are not among these nodes, because other nodes have replaced them. */
+  /** Forgets the voters and lost nodes that are not among these nodes, because other nodes have replaced them. */
   keepOnly(nodes: readonly { readonly peerId: PeerId }[]): void
 }
 
@@ -40,6 +42,9 @@ interface Sighting {
 
 export function createRoster(): Roster {
   const groups = new Map<GroupId, KnownGroup>()
+  /** The catalog's unreachable nodes, and those among them that have been replaced. */
+  let lost = new Set<PeerId>()
+  let replaced = new Set<PeerId>()
   return {
     complete(catalog, former, now) {
       const sighting = { nodes: byPeer(catalog), former: byPeer(former), now }
@@ -58,10 +63,16 @@ export function createRoster(): Roster {
         if (next !== undefined && !announced.has(id)) deserted.push(id)
       }
       for (const id of deserted.slice(0, -MAX_DESERTED)) groups.delete(id)
-      return withVoters(groups, new Set(reports.keys()), sighting)
+      lost = new Set(catalog.filter(({ unreachableSince }) => unreachableSince !== undefined).map(({ peerId }) => peerId))
+      replaced = replaced.intersection(lost)
+      // Once a whole group has stopped, the catalog no longer shows that one of its nodes was replaced.
+      const isObsolete = (node: ObservedNode): boolean =>
+        replaced.has(node.peerId) && node.groups.values().some((id) => groups.has(id) && !reports.has(id))
+      return withVoters(groups, new Set(reports.keys()), sighting).filter((node) => !isObsolete(node))
     },
     keepOnly(nodes) {
       const kept = byPeer(nodes)
+      replaced = replaced.union(lost.difference(kept))
       for (const [id, group] of groups) groups.set(id, { ...group, voters: group.voters.filter(({ peerId }) => kept.has(peerId)) })
     },
   }
@@ -84,6 +95,7 @@ function reported(reports: readonly GroupReport[], before: KnownGroup | undefine
   return {
     title: name === undefined ? undefined : { kind, name },
     voters,
+    isDurable: before?.isDurable === true || reports.some((report) => report.isDurable),
     outlivesVoters: before?.outlivesVoters === true || isDurable || voters.length > 1,
   }
 }
@@ -124,7 +136,7 @@ function withVoters(
   { nodes }: Sighting,
 ): readonly ObservedNode[] {
   const all = new Map(nodes)
-  for (const [id, { title, voters }] of groups) {
+  for (const [id, { title, voters, isDurable }] of groups) {
     for (const voter of voters) {
       const listed = nodes.get(voter.peerId)
       const isRunning = listed !== undefined && listed.unreachableSince === undefined
@@ -137,6 +149,7 @@ function withVoters(
         groups: new Set(node.groups).add(id),
         names,
         ...(!reportedIds.has(id) && { isRememberedVoter: true }),
+        ...(!isDurable && { hadInMemory: new Set(node.hadInMemory).add(id) }),
       })
     }
   }

@@ -194,6 +194,8 @@ export interface GroupState {
   readonly isStarting?: true
   /** Set if the health is `stopped` although the group has a leader and a majority, because none of its members is ready. */
   readonly isStalled?: true
+  /** Set if no node reports on the group, and a monitor that watches the network remembers that no member had it on disk. */
+  readonly wasInMemory?: true
   /** One member's explanation of which members are missing and what happens next. Set only while no leader is known. */
   readonly missing: string | undefined
   /** The leader of each lineage if the group has forked; otherwise empty. */
@@ -284,19 +286,25 @@ export interface StreamState {
   /** Traffic per second of all producers. Undefined until there are two polling rounds to compare. */
   readonly rate: Traffic | undefined
   readonly recent?: RecentFailures
+  /**
+   * Whether its present consumers have lost items in the last 15 s (`ongoing`), or only before that (`past`). Only a monitor that
+   * watches the network provides it.
+   */
+  readonly loss?: 'none' | 'ongoing' | 'past'
 }
 
 /**
  * The failed calls of a function, or the lost items of a stream, in the minute up to its latest call or item. Only a
- * monitor that watches the network provides them, and only if there were any.
+ * monitor that watches the network provides them, and only if there were any. A function has none once its calls
+ * succeed again. In an outage, they cover only its latest calls.
  */
 export interface RecentFailures {
   /** Fraction of the calls or items that have failed, above 0 and up to 1. */
   readonly share: number
+  /** Number of the calls or items that have failed. It is estimated from rates. */
+  readonly count: number
   /** End of the latest polling round with a failure, ms since the epoch. */
   readonly lastAt: number
-  /** Failures per second in that round. */
-  readonly lastRate: number
   /** The most frequent error code of the calls, or the most frequent result of `remedyForLoss`. */
   readonly cause: string | undefined
   /** The latest failures per second of each edge that has had any, by `routeOf`. */
