@@ -4,6 +4,7 @@ import { referenceOf } from '../src/monitor/collections.ts'
 import type { PageState } from '../src/ui/types.ts'
 import { OldData, useOldAge } from './age.tsx'
 import { DetailsPanel } from './details/details.tsx'
+import { leave } from './focus.ts'
 import { Headline } from './headline.tsx'
 import { Lists } from './lists.tsx'
 import { useLive } from './live.ts'
@@ -78,9 +79,7 @@ function useShortcuts(search: RefObject<HTMLInputElement | null>): void {
   useEffect(() => {
     const onKey = (event: KeyboardEvent): void => {
       const { key, target } = event
-      // The browser clears a search field on Esc.
-      const clearsSearch = target instanceof HTMLInputElement && target.type === 'search' && target.value !== ''
-      if (key === 'Escape' && !clearsSearch && !event.isComposing) location.hash = HOME
+      if (key === 'Escape' && !event.isComposing) escapeFrom(target)
       const isTyping = target instanceof HTMLElement && target.matches('input, textarea, select')
       if (key !== '/' || isTyping || event.ctrlKey || event.metaKey) return
       event.preventDefault()
@@ -89,6 +88,12 @@ function useShortcuts(search: RefObject<HTMLInputElement | null>): void {
     addEventListener('keydown', onKey)
     return () => removeEventListener('keydown', onKey)
   }, [])
+}
+
+/** In a search field, the browser clears the text on the first Esc. The next one leaves the field, and keeps the details open. */
+function escapeFrom(target: EventTarget | null): void {
+  if (!(target instanceof HTMLInputElement) || target.type !== 'search') location.hash = HOME
+  else if (target.value === '') leave(target)
 }
 
 function titleOf(page: PageState, isOld: boolean): string {

@@ -70,6 +70,13 @@ export function typesToOffer({ type, text, isPreset }: Draft, present: readonly 
   return all.toSorted((a, b) => Number(present.includes(b)) - Number(present.includes(a)))
 }
 
+/** Says how to write an input as a number, if the collection has numbers and the input does not fit that type. */
+export function numberHint(text: string, present: readonly ValueType[]): string | undefined {
+  if (!present.includes('number') || otherReadings(text).includes('number')) return undefined
+  const isNearlyNumber = /^[+-]?(?:\d+\.?\d*|\.\d+)$/.test(text.trim())
+  return `To store a number, go back and write ${isNearlyNumber ? Number(text) : 'it like -1.5'}.`
+}
+
 /** Returns the types besides text that an input fits. An integer without `n` is offered as a bigint only beside other bigints. */
 function otherReadings(text: string, present: readonly ValueType[] = []): readonly ValueType[] {
   const word = text.trim()

@@ -10,6 +10,13 @@ export function focusRegion(region: HTMLElement): void {
   region.focus({ preventScroll: true })
 }
 
+/** Moves the focus from a field to the region around it, if it is in one. */
+export function leave(field: HTMLElement): void {
+  const [region] = regionsAround(field)
+  if (region === undefined) field.blur()
+  else focusRegion(region)
+}
+
 /**
  * Watches the document. If the focused element is removed, the focus returns to the control that had it before, such as the row
  * that opened an editor. That control must be in the nearest region that remains; otherwise the region itself gets the focus.

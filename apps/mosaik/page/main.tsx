@@ -2,7 +2,8 @@
 import { render } from 'preact'
 import { App } from './app.tsx'
 import { keepFocus } from './focus.ts'
-import { post } from './live.ts'
+import { HOME } from './route.ts'
+import { logIn, tokenIn } from './session.ts'
 import { ignoreSecondClick } from './writes.tsx'
 import chart from 'uplot/dist/uPlot.min.css'
 import styles from './style.css'
@@ -14,10 +15,6 @@ document.adoptedStyleSheets = [sheet]
 addEventListener('click', ignoreSecondClick, { capture: true })
 keepFocus()
 
-// The URL that `mosaik ui` prints contains the token. It is removed from the address bar and exchanged for a cookie.
-const [, token] = /^#token=(.+)$/.exec(location.hash) ?? []
-if (token !== undefined) {
-  history.replaceState(null, '', '#/')
-  await post('api/session', { token }).catch(() => {}) // on failure, the login form asks for the token
-}
+const token = tokenIn(location.hash)
+if (token !== undefined) await logIn(token, HOME)
 render(<App />, document.body)

@@ -50,7 +50,10 @@ function Notices({ page, isOld }: NowProps): VNode {
     <section class="card notices" id={notices.length > 0 ? WARNINGS : undefined} aria-live="polite">
       <h2>Needs attention</h2>
       {isDeserted && (
-        <p class="cause critical">Start the network's nodes, or check its name and addresses. No node of this network answers.</p>
+        <p class="cause critical">
+          Start the network's nodes, or check its name, its addresses and its secret. No node of this network answers. If the nodes run, a
+          wrong or missing network secret is a likely cause, and the log of <code>mosaik ui</code> then says so.
+        </p>
       )}
       {isOld && <p class="empty">This may have changed, because the data is old.</p>}
       {notices.length === 0 && !isDeserted && !isOld && (

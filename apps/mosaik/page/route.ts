@@ -1,5 +1,7 @@
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import { focusRegion } from './focus.ts'
+import { reconnect } from './live.ts'
+import { logIn, tokenIn } from './session.ts'
 import { mayDiscard } from './unsaved.ts'
 
 export type SelectionKind = 'node' | 'group' | 'stream' | 'function' | 'collection'
@@ -47,7 +49,10 @@ export function useVisit(): Visit {
   useEffect(() => {
     // Links, Esc and the browser's Back button all end here.
     const read = ({ oldURL }: HashChangeEvent): void => {
-      if (mayDiscard()) setVisit(visitOf(location.hash))
+      const token = tokenIn(location.hash)
+      // After a restart of `mosaik ui`, the user may paste its new URL into this tab. That does not end the visit.
+      if (token !== undefined) void logIn(token, oldURL).then(reconnect)
+      else if (mayDiscard()) setVisit(visitOf(location.hash))
       else history.pushState(null, '', oldURL)
     }
     // A link to what is already selected keeps the state of its panel.

@@ -2,7 +2,7 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Rows } from '../../src/ui/types.ts'
 import { Button } from '../button.tsx'
-import type { Draft, DraftType } from '../draft.ts'
+import { type Draft, type DraftType, numberHint } from '../draft.ts'
 import { inlineText } from '../json.ts'
 import { mayDiscard, useUnsaved } from '../unsaved.ts'
 import { Problem, useWriter, type Writer } from '../writes.tsx'
@@ -144,6 +144,7 @@ interface TypeQuestionProps extends Pick<EditorProps, 'types'> {
 function TypeQuestion({ doubt: { field, offered }, types, editing: { drafts, ask, save } }: TypeQuestionProps): VNode {
   const text = drafts[field]?.text ?? ''
   const present = types[field] ?? []
+  const hint = numberHint(text, present)
   const answerOf = (type: DraftType) => ({ label: `Store as ${type}`, onChoose: () => save({ [field]: { type, text } }) })
   return (
     <Question
@@ -155,6 +156,7 @@ function TypeQuestion({ doubt: { field, offered }, types, editing: { drafts, ask
       <p>
         {present.length === 0 ? 'There is no entry to compare it with.' : `Existing entries have the type ${present.join(' or ')} there.`}
       </p>
+      {hint !== undefined && <p>{hint}</p>}
     </Question>
   )
 }

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { firstDrafts, planSave } from '../../page/details/edit-plan.ts'
+import { numberHint } from '../../page/draft.ts'
 import { parseTyped } from '../../src/ui/typed-json.ts'
 
 /** Types texts into the fields of an editor, without touching their types, and saves. */
@@ -24,6 +25,16 @@ it.each([
     expect(save(kind, undefined, { priority: '1', key: 'k', value }, { value: present }).ask).toEqual(
       offered && { field: 'value', offered },
     )
+})
+
+it('says how to write a number that does not fit the type', () => {
+  expect(['.5', '+3', '3,5', '0.5'].map((text) => numberHint(text, ['number']))).toEqual([
+    'To store a number, go back and write 0.5.',
+    'To store a number, go back and write 3.',
+    'To store a number, go back and write it like -1.5.',
+    undefined,
+  ])
+  expect(numberHint('.5', ['boolean'])).toBeUndefined()
 })
 
 it('also asks about a key, a priority, and a text that is edited into a number', () => {

@@ -258,6 +258,9 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       await button('eggs').waitFor()
       await button('Add').click()
       await page.locator('[name=key]').fill('milk')
+      await editor().fill('.5')
+      await button('Save').click()
+      await page.getByRole('alertdialog').getByText('write 0.5').waitFor()
       await editor().fill('3')
       await button('Save').click()
       await page.getByRole('alertdialog', { name: 'Which type is the value 3?' }).waitFor()
@@ -271,6 +274,19 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       expect(await refusal()).toContain('the value is empty')
       await editor().fill('new')
       await Promise.all([page.getByText('nothing has changed').waitFor(), save()])
+    })
+
+    it('of Esc in a search field keeps the panel and its ticks', async () => {
+      await mapOf('escapes', [['ann', 1]])
+      await page.getByLabel('Choose ann').check()
+      await search('an')
+      const field = page.locator('.entries [type=search]')
+      await page.keyboard.press('Escape')
+      expect([await field.inputValue(), await hasFocus(field)]).toEqual(['', true])
+      await page.keyboard.press('Escape')
+      expect([await hasFocus(page.locator('.entries')), await page.getByLabel('Choose ann').isChecked()]).toEqual([true, true])
+      await page.keyboard.press('Escape')
+      await page.getByText('Needs attention').waitFor()
     })
 
     it('loses neither a draft nor an entry', async () => {
@@ -543,6 +559,22 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       await button('k99').scrollIntoViewIfNeeded()
       await page.keyboard.press('Escape')
       await expect.poll(() => isInView('.notices')).toBe(true)
+    })
+
+    it('logs in with a URL that is pasted into its tab, and keeps a draft', async () => {
+      await mapOf('tokens', [['ann', 'hers']])
+      await page.getByRole('searchbox').first().fill('')
+      await button('ann').click()
+      await editor().fill('my draft')
+      const address = page.url()
+      await page.route('**/api/session', (route) => route.fulfill({ json: {} }))
+      const [login] = await Promise.all([
+        page.waitForRequest('**/api/session'),
+        page.waitForRequest('**/api/overview'),
+        page.goto(`${url}#token=new`),
+      ])
+      expect([login.postDataJSON(), page.url(), await editor().inputValue()]).toEqual([{ token: 'new' }, address, 'my draft'])
+      await save()
     })
 
     it('says that a malformed address leads nowhere', async () => {
