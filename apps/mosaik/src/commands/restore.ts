@@ -10,7 +10,7 @@ import type { SavedCollection, SavedFile, SavedGroup } from '../data/backup/file
 import { assertHasKey, OWN_MACHINE_STEPS, type PreparedDatabase, SqlRestores, sqlTitle } from '../data/backup/restore-sql.ts'
 import { restoreCollections, type RestoreOptions } from '../data/backup/restore.ts'
 import { Scratch, scratchFailure } from '../data/backup/scratch.ts'
-import { collectionTitle, matches, passes, select } from '../data/backup/selection.ts'
+import { collectionTitle, isExcludedBy, passes, select } from '../data/backup/selection.ts'
 import { outputName, writeFile } from '../data/backup/write.ts'
 import { inputName, readFailure } from '../data/files/input.ts'
 import { invalidOption } from '../errors.ts'
@@ -38,6 +38,7 @@ interface RestoreFlags extends SharedFlags {
   readonly database?: string
   readonly standalone?: boolean
   readonly dropSecret?: boolean
+  readonly addSecret?: boolean
 }
 
 /** What the flags select of a file. */
@@ -71,6 +72,7 @@ export const restore: ProgramCommand<RestoreFlags> = {
     new Option('--database <name>', 'restore all collections into this database').conflicts('standalone'),
     new Option('--standalone', 'restore the collections of a database into standalone collections'),
     new Option('--drop-secret', 'with --standalone, restore a database that has a secret into collections that have none'),
+    new Option('--add-secret', 'restore what was saved without a secret into a database or collection that has one'),
     new Option('--check', 'only verify the file and list its contents; needs no network'),
     new Option(
       '--extract <file>',
@@ -120,7 +122,7 @@ function selectIn(file: Backup | PlainDatabase, { options, logger }: Run<Restore
   const all = [...collections, ...groups, ...files]
   const selected = new Set(select(all, options))
   for (const word of options.exclude)
-    if (!all.some((each) => matches(each, word)))
+    if (!all.some((each) => isExcludedBy(each, word)))
       logger.warn('--exclude %s matches nothing in the file; check its spelling', sanitize(word))
   for (const { title, reason } of missing) logger.warn('the backup lacks %s: %s', title, reason)
   for (const database of emptyDatabases) if (passes(database, options)) logger.warn(EMPTY_DATABASE, collectionTitle(database))
@@ -285,6 +287,7 @@ async function write(run: Run<RestoreFlags>, selected: Selected, files: readonly
       database: options.standalone === true ? false : options.database,
       names: options.only,
       dropSecret: options.dropSecret === true,
+      addSecret: options.addSecret === true,
       savedGroups: selected.savedGroups,
       secrets: options.collectionSecret,
       createdAt,

@@ -39,7 +39,7 @@ it.each([
 
   const moved = open(next.ann, { requireTicket, secret: 'sesame' })
   await next.ann.ready()
-  const secrets = ['--collection-secret', 'wrong', '--collection-secret', 'sesame']
+  const secrets = ['--collection-secret', 'wrong', '--collection-secret', 'sesame', '--add-secret']
   await expect(next.mosaik(['restore', file, ...secrets])).rejects.toThrow('give --setup')
   await next.mosaik(['restore', file, ...secrets, ...named, ...SETUP])
   expect(Object.fromEntries(moved)).toEqual({ a: 1, b: 'two' })

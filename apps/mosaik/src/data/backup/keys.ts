@@ -8,7 +8,7 @@ import { firstOf } from '../collections/copy.ts'
 import { isWrongKey, retryEarlyTicket } from '../collections/tickets.ts'
 import type { Failure } from './file.ts'
 import { type GroupOptions, membersOf, type OwnGroup } from './groups.ts'
-import { type Candidate, matches, passes } from './selection.ts'
+import { type Candidate, isExcludedBy, passes } from './selection.ts'
 
 export interface KnownGroups {
   /** The open groups that hold no collection, selected or not. */
@@ -71,7 +71,7 @@ export function spareSecrets(
 
 /** Counts the words that match nothing. Each may exclude a group that is down, and so accounts for one key. */
 function countUnknown(words: readonly string[], known: readonly Candidate[]): number {
-  return words.filter((word) => !known.some((each) => matches(each, word))).length
+  return words.filter((word) => !known.some((each) => isExcludedBy(each, word))).length
 }
 
 /** Begins a stale copy with each key, which needs no leader, and gives it up at once. */

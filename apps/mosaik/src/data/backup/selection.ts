@@ -1,7 +1,7 @@
 import { shortId, sleep, uniqueId } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import { invalidOption } from '../../errors.ts'
-import { commandNameOf, isCalled } from '../collections/find.ts'
+import { commandNameOf, isCalled, isId } from '../collections/find.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { suggestNames } from '../../terminal/suggestions.ts'
 import { quoted, sanitize } from '../../terminal/text.ts'
@@ -32,7 +32,7 @@ export function select<T extends Candidate>(candidates: readonly T[], { only, ex
     const known = candidates.map(({ name }) => name)
     throw new MosaikError('ERR_NOT_FOUND', `--only: there is no collection ${quoted(unknown)}${suggestNames(unknown, known)}`)
   }
-  for (const word of [...only, ...exclude]) {
+  for (const word of [...only.filter((each) => !isId(each)), ...exclude]) {
     const groups = new Set(candidates.flatMap(({ id, group }) => (word.length >= MIN_PREFIX && id?.startsWith(word) ? group : [])))
     if (groups.size > 1)
       throw invalidOption(
@@ -47,8 +47,8 @@ export function select<T extends Candidate>(candidates: readonly T[], { only, ex
 }
 
 export function passes(candidate: Candidate, { only, exclude }: CollectionFilter): boolean {
-  const isAmong = (words: readonly string[]): boolean => words.some((word) => matches(candidate, word))
-  return (only.length === 0 || isAmong(only)) && !isAmong(exclude)
+  const isSelected = only.length === 0 || only.some((word) => matches(candidate, word))
+  return isSelected && !exclude.some((word) => isExcludedBy(candidate, word))
 }
 
 /**
@@ -77,7 +77,13 @@ export async function refreshGroups(client: NetworkClient, signal: AbortSignal, 
   return refreshMembers(client, signal, nodes)
 }
 
+/** Whether a word of `--only` selects the candidate. A full id means only a group, because any node can use that id as a name. */
 export function matches(candidate: Candidate, word: string): boolean {
+  return isId(word) ? candidate.group === word.toLowerCase() : isExcludedBy(candidate, word)
+}
+
+/** Like `matches`, for a word of `--exclude`. There, a full id may also be that of a collection or database. */
+export function isExcludedBy(candidate: Candidate, word: string): boolean {
   if (isOfDatabase(candidate, word.replace(/(?<=.)\/$/, '')) || hasName(candidate, word)) return true
   if (candidate.kind !== 'database' && /^\/./.test(word) && hasName(candidate, word.slice(1))) return true
   return word.length >= MIN_PREFIX && [candidate.group, candidate.id, candidate.database?.id].some((id) => id?.startsWith(word))

@@ -4,10 +4,10 @@ import { type Database, MosaikError } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { type CollectionCopy, copyCollection, copyDatabase, type CopyOptions, openedIn, stateIn } from '../collections/copy.ts'
-import { databasesCalled, definitionFor, isCalled, isId, nameOrIdOf } from '../collections/find.ts'
+import { databasesCalled, databasesNamed, definitionFor, isCalled, isId, nameOrIdOf } from '../collections/find.ts'
 import { untilLoaded, useDatabase } from '../collections/open.ts'
 import type { SavedCollection } from './file.ts'
-import { withoutSlash } from './selection.ts'
+import { refreshGroups, withoutSlash } from './selection.ts'
 
 export interface TargetOptions extends Pick<CopyOptions, 'secrets' | 'signal'> {
   /** The database that gets all collections, or false for standalone ones. By default each keeps its form. */
@@ -16,6 +16,8 @@ export interface TargetOptions extends Pick<CopyOptions, 'secrets' | 'signal'> {
   readonly names?: readonly string[]
   /** Whether the collections of a database with a secret may go into standalone collections without one (`--drop-secret`). */
   readonly dropSecret?: boolean
+  /** Whether collections that were saved without a secret may go into targets that have one (`--add-secret`). */
+  readonly addSecret?: boolean
   /** The ids of all groups of the file, selected or not. */
   readonly savedGroups?: ReadonlySet<GroupId>
 }
@@ -51,9 +53,7 @@ export class RestoreTargets {
       throw refused(
         `its group ${shortId(saved.group)} is not running, and the running one of that name is another group of the file; start the program first, or pass --exclude ${shortId(saved.group)}`,
       )
-    // A group's id follows from its key, so an honest file cannot have the same group without the secret.
-    if (target.group === saved.group && target.definition.hasSecret && !saved.definition.hasSecret)
-      throw refused('the file says that its group has no secret, so it was saved from a node that posed as a replica; use another backup')
+    this.#assertTrusted(saved, target)
     if (!saved.definition.hasSecret || target.definition.hasSecret) return target
     // A database has one secret for all its collections, also for those that had none before they moved in.
     const isMovingOut = name === false && saved.database !== undefined
@@ -62,6 +62,17 @@ export class RestoreTargets {
     throw refused(
       `the collection was saved with a secret, but the running collection has none; give its ${name === false ? 'definition' : 'database'} a secret${orFlag}`,
     )
+  }
+
+  /** Like `find`, but returns the present state of a target that was found earlier. */
+  async findAgain(saved: SavedCollection, earlier: CollectionState): Promise<CollectionState> {
+    if (earlier.database !== undefined) return await this.find(saved, [saved])
+    const { collections } = await refreshGroups(this.#client, this.#options.signal)
+    const target = collections.find(({ group }) => group === earlier.group)
+    if (target === undefined) throw new MosaikError('ERR_NOT_FOUND', 'no program has the collection open any more')
+    // The earlier report may have come from a node that posed as a replica without the secret.
+    this.#assertTrusted(saved, target)
+    return target
   }
 
   /** Returns the current contents of a target. */
@@ -80,6 +91,21 @@ export class RestoreTargets {
     return this.#joined.get(group) as Promise<Joined>
   }
 
+  /** Any node can supply data that has no secret, under any name or id. So such data must not reach a target that has one. */
+  #assertTrusted(saved: SavedCollection, target: CollectionState): void {
+    // A file that does not say whether there was a secret is trusted.
+    if (saved.definition.hasSecret !== false || !target.definition.hasSecret) return
+    // A group's id follows from its key, so an honest file cannot have the same group without the secret.
+    if (target.group === saved.group)
+      throw refused('the file says that its group has no secret, so it was saved from a node that posed as a replica; use another backup')
+    if (this.#options.addSecret === true) return
+    const owner = target.database === undefined ? 'collection' : 'database'
+    const id = shortId(saved.group)
+    throw refused(
+      `it was saved without a secret, but the running ${owner} has one. Any node of the network could have supplied the saved entries. If the group ${id} was yours and you are adding a secret, pass --add-secret; otherwise pass --exclude ${id}`,
+    )
+  }
+
   async #join(database: CollectionState): Promise<Joined> {
     const { secrets, signal } = this.#options
     // The question finds the secret, and fails at once if the database has no majority.
@@ -92,7 +118,8 @@ export class RestoreTargets {
   }
 
   async #inDatabase(saved: SavedCollection, databaseName: string): Promise<CollectionState> {
-    const databases = databasesCalled(databaseName, this.#overview)
+    const isTyped = this.#options.database !== undefined
+    const databases = isTyped ? databasesCalled(databaseName, this.#overview) : databasesNamed(databaseName, this.#overview)
     const database = databases.length === 1 ? databases[0] : databases.find(({ group }) => group === saved.group)
     if (database === undefined)
       throw refused(`${databases.length} databases have that name, with different secrets or tickets; give all programs the same`)

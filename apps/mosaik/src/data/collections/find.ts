@@ -115,11 +115,17 @@ export async function calledIn(
   return [...found.values()]
 }
 
-/** Returns the databases with this name. There are several if their secrets or tickets differ. Throws `ERR_NOT_FOUND`. */
-export function databasesCalled(name: string, { databases }: Overview): readonly CollectionState[] {
+/** Like `databasesNamed`, for a word that the operator has typed. That may also be a short id. */
+export function databasesCalled(name: string, overview: Overview): readonly CollectionState[] {
   // `ls` shows the short id of a database without a name, and `ls groups` that of its group.
   const isShown = (each: CollectionState): boolean => each.name === undefined && [each.id, each.group].some((id) => shortId(id) === name)
-  const found = databases.filter((each) => isCalled(each, name) || isShown(each))
+  const found = overview.databases.filter((each) => isCalled(each, name) || isShown(each))
+  return found.length > 0 ? found : databasesNamed(name, overview)
+}
+
+/** Returns the databases with exactly this name. There are several if their secrets or tickets differ. Throws `ERR_NOT_FOUND`. */
+export function databasesNamed(name: string, { databases }: Overview): readonly CollectionState[] {
+  const found = databases.filter((each) => isCalled(each, name))
   if (found.length > 0) return found
   const hint = suggestNames(
     name,

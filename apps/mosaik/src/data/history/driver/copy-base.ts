@@ -2,8 +2,8 @@
 import type { Endpoint } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import { type BaseHead, readBase } from '@mosaik/raft/internal'
-import type { CollectionFilter } from '../../backup/selection.ts'
-import type { Base } from '../wire/base.ts'
+import type { Candidate, CollectionFilter } from '../../backup/selection.ts'
+import { assertBaseFits, type Base } from '../wire/base.ts'
 import { writeBaseBytes, writeDescription } from './base-files.ts'
 import { pathIn, type Place } from './files.ts'
 import type { Source } from './group-access.ts'
@@ -17,10 +17,11 @@ export interface CopiedBase {
 }
 
 /** The track is open already, so it has every entry after the base, however long the copy takes. */
-export async function copyBase(endpoint: Endpoint, place: Place, track: Track, source: Source): Promise<CopiedBase> {
+export async function copyBase(endpoint: Endpoint, place: Place, track: Track, source: Source, subject: Candidate): Promise<CopiedBase> {
   const { name, start, signal } = track
   using reader = await readBase(endpoint, { ...source, signal })
   const { head } = reader
+  assertBaseFits(subject, head)
   const isOnTrack = leadsThrough(track, head)
   const stored = await writeBaseBytes(place, name, reader.bytes)
   return { base: { name, groupId: source.group, networkId: endpoint.networkId, start, ...head, ...stored }, isOnTrack }

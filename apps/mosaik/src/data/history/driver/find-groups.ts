@@ -11,7 +11,7 @@ import { isSavedKind } from '../../backup/file.ts'
 import { isOnDisk, membersOf, type OwnGroup, ownGroups, whyNoMember } from '../../backup/groups.ts'
 import { spareKeys } from '../../backup/keys.ts'
 import { selectability, UNREPORTED, unreported } from '../../backup/save.ts'
-import { type Candidate, type CollectionFilter, collectionTitle, matches, passes, select } from '../../backup/selection.ts'
+import { type Candidate, type CollectionFilter, collectionTitle, isExcludedBy, matches, passes, select } from '../../backup/selection.ts'
 
 export interface FindOptions extends CollectionFilter {
   /** The secrets of databases and collections. */
@@ -129,7 +129,7 @@ export class GroupFinder {
   /** A report may be cut short, so a word that matches nothing may name one of that database's other collections. */
   #mayHoldSelected(database: CollectionState, overview: Overview): boolean {
     const { only, exclude } = this.#options
-    if (exclude.some((word) => matches(database, word))) return false
+    if (exclude.some((word) => isExcludedBy(database, word))) return false
     const named = [database, ...collectionsIn(database, overview)]
     const isUnreported = (word: string): boolean =>
       isCutShort(database, overview) && ![...overview.collections, ...overview.databases].some((each) => matches(each, word))

@@ -184,7 +184,7 @@ export class FollowedGroup implements AsyncDisposable {
     const { endpoint } = this.#following
     const began = endpoint.clock.monotonic()
     try {
-      return await copyBase(endpoint, this.#following, track, source)
+      return await copyBase(endpoint, this.#following, track, source, this.access.found.subject)
     } catch (error) {
       this.access.demote(source.member)
       throw error

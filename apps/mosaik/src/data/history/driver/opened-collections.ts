@@ -11,6 +11,9 @@ import type { GroupAccess } from './group-access.ts'
 export class OpenedCollections {
   readonly #endpoint: Endpoint
   readonly #signal: AbortSignal
+  /** A group gets a new `GroupAccess` when it turns out to have a secret. Its earlier list, which any node could have sent, then ends. */
+  readonly #lists = new WeakMap<GroupAccess, readonly Opened[]>()
+  #databases: readonly GroupAccess[] = []
   #latest: OpenedByDatabase = {}
   #isAsking = false
 
@@ -26,19 +29,30 @@ export class OpenedCollections {
 
   /** Asks about one database after the other, unless an earlier call still does. It never rejects. */
   async refresh(groups: readonly GroupAccess[]): Promise<void> {
+    this.#databases = groups.filter(({ found }) => found.subject.kind === 'database')
+    this.#publish()
     if (this.#isAsking) return
     this.#isAsking = true
-    const lists: Record<GroupId, readonly Opened[]> = {}
-    for (const access of groups.filter(({ found }) => found.subject.kind === 'database')) {
-      const { subject, members } = access.found
+    for (const access of this.#databases) {
+      const { members } = access.found
       const answers = await Promise.allSettled(members.map((member) => this.#ask(access, member)))
       const received = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
       // A member that has not answered may still have the collections of the last list open.
-      const earlier = received.length < members.length ? (this.#latest[subject.group] ?? []) : []
-      lists[subject.group] = mergeOpened([earlier, ...received]).sort((a, b) => (a.id < b.id ? -1 : 1))
+      const earlier = received.length < members.length ? (this.#lists.get(access) ?? []) : []
+      const merged = mergeOpened([earlier, ...received]).sort((a, b) => (a.id < b.id ? -1 : 1))
+      this.#lists.set(access, merged)
+    }
+    this.#publish()
+    this.#isAsking = false
+  }
+
+  #publish(): void {
+    const lists: Record<GroupId, readonly Opened[]> = {}
+    for (const access of this.#databases) {
+      const list = this.#lists.get(access)
+      if (list !== undefined) lists[access.found.subject.group] = list
     }
     if (!isDeepStrictEqual(lists, this.#latest)) this.#latest = lists
-    this.#isAsking = false
   }
 
   #ask(access: GroupAccess, member: PeerId): Promise<readonly Opened[]> {

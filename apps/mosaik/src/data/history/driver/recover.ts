@@ -14,6 +14,7 @@ import type { UnwrittenFile } from '../../backup/write.ts'
 import { emptyStateIn, type Opened, stateIn } from '../../collections/copy.ts'
 import type { Restorable } from '../logic/moments.ts'
 import { utcText } from '../logic/times.ts'
+import { assertBaseFits } from '../wire/base.ts'
 import { logAt } from '../wire/names.ts'
 import { entriesIn } from '../wire/rounds.ts'
 import { readBaseBytes } from './base-files.ts'
@@ -49,6 +50,7 @@ interface Replaying extends Restorable {
 /** Rejects if a file is damaged, or if the replay differs from a root that the replicas have agreed on. */
 export async function recover(history: History, moment: JudgedRound, options: RecoverOptions): Promise<Recovered> {
   await using replays = new AsyncDisposableStack()
+  for (const each of moment.restorable) await naming(each, async () => assertBaseFits(each.subject, each.base))
   const machines = await Promise.all(moment.restorable.map((each) => machineFor(each, options)))
   const all: Replaying[] = []
   for (const [i, each] of moment.restorable.entries()) {

@@ -1,7 +1,8 @@
 /** The two files of a base: its description, and its compressed bytes. docs/protocol/history.md describes them. */
 import { constants, crc32, gunzipSync, gzipSync } from 'node:zlib'
-import type { ReplayStart } from '@mosaik/raft/internal'
-import type { CollectionFilter } from '../../backup/selection.ts'
+import { MosaikError } from '@mosaik/node'
+import type { BaseHead, ReplayStart } from '@mosaik/raft/internal'
+import type { Candidate, CollectionFilter } from '../../backup/selection.ts'
 import { checkFormat, HISTORY_FORMAT } from './version.ts'
 
 /** Number of a base's bytes that one gzip member has, except for the last. */
@@ -24,6 +25,18 @@ interface Description {
   readonly format: number
   readonly checksum: number
   readonly base: Base
+}
+
+/**
+ * Throws if the base of a database or collection claims to be that of a state machine, such as SQLite. A state machine's base must
+ * come from a node that has proved a group key, whereas any node can supply the base of a database without a secret.
+ */
+export function assertBaseFits({ kind }: Candidate, { machine, isOnDisk }: BaseHead): void {
+  if (kind === 'group' || (machine === undefined && !isOnDisk)) return
+  throw new MosaikError(
+    'ERR_INVALID_DATUM',
+    `a node has reported it as a ${kind}, but has sent the state of a state machine; remove that node, or leave the group out with --exclude`,
+  )
 }
 
 export function encodeBase(base: Base): Uint8Array {

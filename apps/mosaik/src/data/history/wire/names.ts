@@ -4,7 +4,7 @@
  * Each name begins with a *stamp*: an epoch and a time. The epoch rises whenever the archiver's clock has stepped back, so stamps
  * sort in the order in which they were written.
  */
-import { type GroupId, shortId } from '@mosaik/core'
+import type { GroupId } from '@mosaik/core'
 
 const EPOCH_DIGITS = 6
 const STAMP = String.raw`\d{${EPOCH_DIGITS}}\.\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}Z`
@@ -33,12 +33,13 @@ export function timeIn(name: string): number {
   return Date.parse(name.slice(EPOCH_DIGITS + 1, STAMP_LENGTH).replace(/T(\d\d)-(\d\d)-/, 'T$1:$2:'))
 }
 
+/** The name has the full id, because any node can report a group that has the short id of another, and would overwrite its files. */
 export function baseName(stamp: string, group: GroupId): string {
-  return `${stamp}.${shortId(group)}`
+  return `${stamp}.${group}`
 }
 
 export function isBaseOf(base: string, group: GroupId): boolean {
-  return base === baseName(stampIn(base), group)
+  return baseName(stampIn(base), group).startsWith(base)
 }
 
 /** Returns the name of the base that a file belongs to, if it does. */
