@@ -160,23 +160,25 @@ export async function waitForPeers(network: Network, { options, signal }: Pick<R
       'ERR_UNREACHABLE',
       `no node was found in the network ${JSON.stringify(options.networkId)} within ${FIND_PEER_MS / 1000} s. Is the name right? On another machine give an address with --peers, or search further with --zero-config lan; mosaik doctor ADDRESS diagnoses the connection${(warnings.get(network) ?? []).map((each) => `\n${each}`).join('')}`,
     )
-  const catalog = await deadline(
-    clock,
-    FIND_PEER_MS,
-    (within) => discovery.catalog.until(({ size }) => size > 0, { signal: within }),
-    nobody,
-    {
-      signal,
-    },
-  )
-  // The catalog (the list of known nodes) may so far contain only the first peer that was discovered. To learn about
-  // all other nodes, sync the catalog with a few peers in parallel. One sync is enough, so wait only until the first of
-  // them ends.
-  const compared = [...catalog]
-    .slice(0, SYNCED_PEERS)
-    .map(({ peerId }) =>
-      deadline(clock, SYNC_MS, (within) => discovery.syncWith(peerId, { signal: within }), nobody, { signal }).catch(() => {}),
-    )
-  await Promise.race(compared)
-  signal.throwIfAborted()
+  await deadline(clock, FIND_PEER_MS, (within) => discovery.catalog.until(({ size }) => size > 0, { signal: within }), nobody, { signal })
+  await deadline(clock, SYNC_MS, (within) => syncCatalog(network, within), nobody, { signal }).catch(() => signal.throwIfAborted())
+}
+
+/**
+ * Resolves when one peer has sent its whole catalog. The first entry to arrive may be that of a client which cannot be dialled, so a
+ * failed sync says nothing about the network, and the next peers are tried.
+ */
+async function syncCatalog({ discovery }: Network, signal: AbortSignal): Promise<void> {
+  const tried = new Set<PeerId>()
+  const untried = (): PeerId[] => [...discovery.catalog.value].map(({ peerId }) => peerId).filter((peer) => !tried.has(peer))
+  for (;;) {
+    await discovery.catalog.until(() => untried().length > 0, { signal })
+    const peers = untried().slice(0, SYNCED_PEERS)
+    for (const peer of peers) tried.add(peer)
+    try {
+      return await Promise.any(peers.map((peer) => discovery.syncWith(peer, { signal })))
+    } catch {
+      signal.throwIfAborted()
+    }
+  }
 }
