@@ -65,7 +65,8 @@ export const ui: ProgramCommand<UiFlags> = {
     })
     const trends = createTrends()
     const view = { network: options.networkId ?? '', canWrite: options.write, overview, trends, clock }
-    const [shown, done] = [overviewHandlers(view), networkHandlers({ network, networkName: view.network, overview, cache })]
+    const shown = overviewHandlers(view)
+    const done = networkHandlers({ network, networkName: view.network, overview, cache })
     const handlers = { events: { ...shown.events, ...done.events }, values: shown.values, writes: done.writes }
     const isPrivileged = Boolean(secretOfTexts(options.networkSecretText, options.previousNetworkSecretText)) || client.setup !== undefined
     const { host, port } = options
