@@ -5,8 +5,16 @@
 import type { DiskSpace, PeerId, TicketValidator } from '@mosaik/core'
 import type { CollectionDetails, GroupTransition, ListedGroup } from '@mosaik/core/internal'
 import type {
-  CallCounts, CallTraffic, CollectionDefinition, CollectionReport, FunctionReport, GroupReport, MemberReport, NodeReport, StreamReport,
-} from './report.ts' // prettier-ignore
+  CallCounts,
+  CallTraffic,
+  CollectionDefinition,
+  CollectionReport,
+  FunctionReport,
+  GroupReport,
+  MemberReport,
+  NodeReport,
+  StreamReport,
+} from './report.ts'
 
 export interface DescribedStreams {
   describe(): readonly DescribedStream[]
