@@ -60,7 +60,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.name }} has failed on {{ $labels.instance }}, so calls fail there.'
-          description: The log of the node and /readyz give the error. If the disk is full, make room, and the group continues by itself.
+          description: The log of the node and /readyz show the error. If the disk is full, free up space, and the group continues by itself.
 
       # A client only repeats what its replica says.
       - alert: MosaikGroupFull
@@ -93,7 +93,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: A disk of {{ $labels.instance }} is running out of room for the next snapshots, or for the transfer of a state on disk.
+          summary: A disk of {{ $labels.instance }} is running out of free space for the next snapshots, or for the transfer of a state on disk.
           description: Writes that add data, or the return of an outdated member, will fail or already do. Remove data, or enlarge the volume of every replica.
 
       - alert: MosaikMemoryFilling
@@ -233,8 +233,8 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} keeps receiving values of {{ $labels.name }} that do not fit its schema.'
-          description: Complete or roll back the release, so that all nodes have the same definition. The log of the node gives the reason.
+          summary: '{{ $labels.instance }} keeps receiving values of {{ $labels.name }} that do not match its schema.'
+          description: Complete or roll back the release, so that all nodes have the same definition. The log of the node shows the reason.
 
       # Every replica reports the same jobs and cursors, so the next three rules fire once for each deployment. Staging and production
       # have the same ids, and differ only in the labels of their targets. Whether a queue is paused is decided for each replica.
@@ -279,7 +279,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A consumer of {{ $labels.name }} on {{ $labels.instance }} has skipped entries after their last attempt.
-          description: The log of the node gives their positions and errors. Correct the cause, then seek back or append them again.
+          description: The log of the node shows their positions and errors. Correct the cause, then seek back or append them again.
 
       - alert: MosaikLeaseLost
         expr: mosaik:group:recent_events{event="lease_lost"}
@@ -296,7 +296,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A job of {{ $labels.name }} has waited in its outbox for {{ $value | humanizeDuration }}.
-          description: Check whether the queue is at its capacity, and whether its database has a leader. The log of the node gives the cause.
+          description: Check whether the queue is at its capacity, and whether its database has a leader. The log of the node shows the cause.
 
       - alert: MosaikOutboxRejected
         expr: |
@@ -304,7 +304,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The outbox of {{ $labels.name }} has rows that do not fit the queue.
+          summary: The outbox of {{ $labels.name }} has rows that are not valid for the queue.
           description: Read the column `error` of the outbox's table, then correct or delete those rows.
 
       # One replica at a time confirms the copy of `mosaik backup --follow`, so this fires once for all replicas of a deployment.
@@ -341,8 +341,8 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: The consumer of {{ $labels.name }} on {{ $labels.instance }} keeps skipping items that do not fit its schema.
-          description: Complete or roll back the release, so that producers and consumers have the same definition. The log of the node gives the reason.
+          summary: The consumer of {{ $labels.name }} on {{ $labels.instance }} keeps skipping items that do not match its schema.
+          description: Complete or roll back the release, so that producers and consumers have the same definition. The log of the node shows the reason.
 
       - alert: MosaikConnectionsRefused
         expr: |

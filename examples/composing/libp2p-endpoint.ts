@@ -51,7 +51,7 @@ class Libp2pEndpoint implements Endpoint {
   readonly logger = systemLogger
   readonly metrics = createMetrics()
   readonly rendezvous: Rendezvous = {
-    join: () => Promise.reject(new MosaikError('ERR_UNSUPPORTED', 'this endpoint has no DHT; give it bootstrap addresses')),
+    join: () => Promise.reject(new MosaikError('ERR_UNSUPPORTED', 'this endpoint has no DHT; pass bootstrap addresses')),
     onLocalPeer: () => () => {},
   }
 

@@ -24,7 +24,7 @@ const cache = new Keyv<string>({ store: stores.cached })
 const limited = rateLimit({ windowMs: 60_000, limit: Number(RATE_LIMIT), store: stores.hits })
 const withSession = session({
   store: stores.sessions,
-  secret: SESSION_SECRET || 'only for this machine',
+  secret: SESSION_SECRET || 'only for this host',
   cookie: { maxAge: 86_400_000, sameSite: 'strict' },
   resave: false,
   saveUninitialized: false,

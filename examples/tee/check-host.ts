@@ -4,7 +4,7 @@ import { MosaikError } from 'mosaik'
 import { intelPcs, type TdxCollateral, type TeeRefusal, verifyTdxQuote } from 'mosaik/tee'
 
 const [file, url] = process.argv.slice(2)
-if (file === undefined) throw new Error('give a file that "mosaik-tee quote" has written in a guest on the host')
+if (file === undefined) throw new Error('pass a file that "mosaik-tee quote" has written in a guest on the host')
 const report = await readFile(file)
 
 // This collateral goes into no store. In the store of a group, it would make the members refuse each other at once.

@@ -8,7 +8,7 @@ const mock = createMockTee({ measurements: { rtmr1: 'a1'.repeat(48) } })
 const hardware = await tsmProvider().catch(() => undefined)
 const provider = hardware?.platform === 'tdx' ? hardware : mock.provider
 const isMock = provider === mock.provider
-console.log(isMock ? 'no TDX here: a mock takes its place' : 'this machine is a TDX guest')
+console.log(isMock ? 'no TDX here: a mock takes its place' : 'this host is a TDX guest')
 
 // The policy accepts peers that run the same program as this guest.
 const sameProgram = await ownPolicy(provider, isMock ? { roots: mock.roots } : {})

@@ -15,7 +15,7 @@ function text(limit: number): (value: string) => string {
   return (value) => {
     const given = value.trim()
     if (given === '' || printable(shortened(given, limit)) !== given) {
-      throw new InvalidArgumentError(`Give 1 to ${limit} characters, without control characters.`)
+      throw new InvalidArgumentError(`Use 1 to ${limit} characters, without control characters.`)
     }
     return given
   }

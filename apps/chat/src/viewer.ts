@@ -99,8 +99,8 @@ export function invitation(addresses: readonly string[]): readonly string[] {
   const [here] = addresses.filter((address) => HERE.test(address))
   const elsewhere = addresses.filter((address) => !HERE.test(address))
   return [
-    ...(here === undefined ? [] : [`Others join on this machine with --peers ${here}`]),
-    ...(elsewhere.length === 0 ? [] : ['Others join from another machine with one of these:']),
+    ...(here === undefined ? [] : [`Others join on this host with --peers ${here}`]),
+    ...(elsewhere.length === 0 ? [] : ['Others join from another host with one of these:']),
     ...elsewhere.map((address) => `  --peers ${address}`),
   ]
 }

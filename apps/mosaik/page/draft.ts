@@ -50,7 +50,7 @@ export function jsonOf({ type, text }: Draft, field: string): string {
   if (type === 'boolean' && (word === 'true' || word === 'false')) return word
   const example = { number: '-1.5', bigint: '42', boolean: 'true or false', JSON: '{"a": 1}' }[type]
   throw new Error(
-    `the ${field} ${JSON.stringify(word.slice(0, 40))} does not fit the type ${type}; write it like ${example}, or choose another type`,
+    `the ${field} ${JSON.stringify(word.slice(0, 40))} is not of the type ${type}; write it like ${example}, or choose another type`,
   )
 }
 

@@ -213,7 +213,7 @@ export function NodeStatusLabel({ node, now }: { readonly node: PageNode; readon
   const { status, unreachableSince, problem } = node
   if (status === 'up') return <StatusLabel tone="good">up</StatusLabel>
   if (unreachableSince !== undefined) return <Unreachable ms={now - unreachableSince} />
-  if (problem?.code === 'ERR_NOT_SERVED') return <StatusLabel tone="quiet">gives no report</StatusLabel>
+  if (problem?.code === 'ERR_NOT_SERVED') return <StatusLabel tone="quiet">sends no report</StatusLabel>
   return (
     <StatusLabel tone={problem === undefined ? 'quiet' : 'warn'}>{problem === undefined ? 'not asked yet' : 'does not answer'}</StatusLabel>
   )

@@ -72,7 +72,7 @@ export async function connectToNetwork(run: Run, part: Visibility): Promise<Netw
 export async function startCliNode({ options, connect, logger, signal }: Run, wanted: Visibility): Promise<Network> {
   if (options.networkId === undefined) {
     throw invalidOption(
-      'no network was specified; give its name with --network-id or MOSAIK_NETWORK_ID, or save it once: mosaik context save NAME --network-id …',
+      'no network was specified; pass its name with --network-id or MOSAIK_NETWORK_ID, or save it once: mosaik context save NAME --network-id …',
     )
   }
   const flags = options as { setup?: string; name?: string; database?: string; only?: readonly string[] }
@@ -158,7 +158,7 @@ export async function waitForPeers(network: Network, { options, signal }: Pick<R
   const nobody = (): Error =>
     new MosaikError(
       'ERR_UNREACHABLE',
-      `no node was found in the network ${JSON.stringify(options.networkId)} within ${FIND_PEER_MS / 1000} s. Is the name right? On another machine give an address with --peers, or search further with --zero-config lan; mosaik doctor ADDRESS diagnoses the connection${(warnings.get(network) ?? []).map((each) => `\n${each}`).join('')}`,
+      `no node was found in the network ${JSON.stringify(options.networkId)} within ${FIND_PEER_MS / 1000} s. Is the name right? On another host, pass an address with --peers, or search further with --zero-config lan; mosaik doctor ADDRESS diagnoses the connection${(warnings.get(network) ?? []).map((each) => `\n${each}`).join('')}`,
     )
   await deadline(clock, FIND_PEER_MS, (within) => discovery.catalog.until(({ size }) => size > 0, { signal: within }), nobody, { signal })
   await deadline(clock, SYNC_MS, (within) => syncCatalog(network, within), nobody, { signal }).catch(() => signal.throwIfAborted())

@@ -111,7 +111,7 @@ it('leadership of the market goes to the matcher that is named, and only with it
   const next = cluster.matchers.find((matcher) => matcher !== leader()) as Child
   const transfer = ['group', 'orderbook', 'transfer', named(next)]
   await expect(run(...transfer)).rejects.toThrow('with --group-secret')
-  await expect(run(...transfer, '--group-secret', 'guessed')).rejects.toThrow('the given key is not the key of this group')
+  await expect(run(...transfer, '--group-secret', 'guessed')).rejects.toThrow('the key does not belong to this group')
   expect(await run(...transfer, '--group-secret', 'mosaik.orderbook')).toMatchObject([{ leader: peerOf(next) }])
   await cluster.until('the named matcher to lead', () => cluster.leader === next)
 })

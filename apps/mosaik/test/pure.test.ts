@@ -128,7 +128,7 @@ describe('streams', () => {
 
   it('take several rules, also for one field', () => {
     expect(whereFlag('n<9', whereFlag('n>5', whereFlag('s=a')))).toEqual({ s: 'a', n: { gt: 5, lt: 9 } })
-    expect(() => whereFlag('ETH')).toThrow('Give a field and its value')
+    expect(() => whereFlag('ETH')).toThrow('Pass a field and its value')
   })
 })
 

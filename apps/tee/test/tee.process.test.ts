@@ -85,7 +85,7 @@ it.each<[string, readonly string[], number, string]>([
   ],
   ['old collateral', [], 1, 'mosaik-tee: TDX quote refused (stale-collateral): '],
   ['a register that is none', ['--expect', 'mrdt=00', ...AT], 2, 'mosaik-tee: policy.measurements has no option "mrdt"'],
-  ['a time that is none', ['--at', 'now'], 2, 'Give a time like'],
+  ['a time that is none', ['--at', 'now'], 2, 'Pass a time like'],
   ['flags of a node', ['--peers', 'x'], 2, "unknown option '--peers'"],
 ])('refuses %s', async (_, words, code, stderr) => {
   expect(await tee(['verify', QUOTE, '--bundle', bundle, ...words])).toMatchObject({

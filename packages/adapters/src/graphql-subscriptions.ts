@@ -176,7 +176,7 @@ class MosaikPubSub extends library.PubSubEngine {
     } catch {
       warnOnce(
         logger,
-        'graphqlPubSub could not parse a message, and delivers it as text; give all replicas the same serializer and deserializer',
+        'graphqlPubSub could not parse a message, and delivers it as text; set the same serializer and deserializer on all replicas',
       )
       return message.toString()
     }

@@ -51,14 +51,14 @@ export async function openOutbox<T, R, Input = never>(
   db: Database,
   definition: Definition<unknown, WorkQueueWriter<T, R, Input>>,
 ): Promise<Outbox<T, R, Input>> {
-  if (!isObservable(sql)) throw invalid('the first argument of openOutbox is not the result of openSql; give that client, and not an ORM')
+  if (!isObservable(sql)) throw invalid('the first argument of openOutbox is not the result of openSql; pass that client, and not an ORM')
   if (typeof (db as Partial<Database> | undefined)?.transaction !== 'function' || db.endpoint === undefined)
-    throw invalid('the second argument of openOutbox is not a database; give network.database(name)')
+    throw invalid('the second argument of openOutbox is not a database; pass network.database(name)')
   const name = outboxNameOf(definition)
   await using opening = new AsyncDisposableStack()
   const queue = opening.use(db.writer(definition, { copy: false }))
   const staging = (queue as { [STAGING]?: JobStaging })[STAGING]
-  if (staging === undefined) throw invalid(`${name} is not a WorkQueue; give openOutbox the result of defineWorkQueue`)
+  if (staging === undefined) throw invalid(`${name} is not a WorkQueue; pass the result of defineWorkQueue to openOutbox`)
   const cursors = opening.use(db.writer(OutboxCursors))
   const table = new JobTable(sql, name)
   await table.create()

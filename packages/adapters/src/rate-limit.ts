@@ -31,7 +31,7 @@ function windowOf({ store }: FixedWindows, name: string, given: unknown): number
   const isOff = typeof ms === 'number' && ms <= 0
   const outcome = isOff ? 'nothing is limited' : 'it counts as one minute'
   const shown = typeof given === 'string' ? JSON.stringify(given) : String(given)
-  warnOnce(store.endpoint.logger, `the ${name} of a rate limit is ${shown}, so ${outcome}; give it a positive number of milliseconds`)
+  warnOnce(store.endpoint.logger, `the ${name} of a rate limit is ${shown}, so ${outcome}; set it to a positive number of milliseconds`)
   return isOff ? 0 : DEFAULT_WINDOW_MS
 }
 

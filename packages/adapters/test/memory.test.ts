@@ -11,7 +11,7 @@ const MIB = 2 ** 20
 const PAGE = 'x'.repeat(20_000)
 const numbers = (length) => Array.from({ length }, (_, index) => index)
 const bytesOf = (db) => db.list().reduce((sum, { bytes }) => sum + bytes, 0)
-const SHARED = expect.stringMatching(/shares the Map \w+ with a store whose entries must stay.*give it another name/)
+const SHARED = expect.stringMatching(/shares the Map \w+ with a store whose entries must stay.*set another name for it/)
 
 describe('a store never evicts what another must keep', () => {
   it.each([

@@ -80,7 +80,7 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
       'networkSecretText',
       new Option(
         '--network-secret <text>',
-        'needed beyond this machine: only nodes with it connect, or all with "none"; safer as an environment variable',
+        'needed beyond this host: only nodes with it connect, or all with "none"; safer as an environment variable',
       ),
     ),
     storedAs(

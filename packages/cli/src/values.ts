@@ -32,7 +32,7 @@ export function peers(value: string, previous: readonly string[] = []): readonly
 function parseAddress(text: string, read: (text: string) => ReadAddress): string {
   const result = read(/^:?\d{1,5}$/.test(text) ? `127.0.0.1:${text.replace(':', '')}` : text)
   if ('address' in result) return result.address
-  throw new InvalidArgumentError(`'${text}' is not an address. Give ${result.wanted}.`)
+  throw new InvalidArgumentError(`'${text}' is not an address. Pass ${result.wanted}.`)
 }
 
 /** Parses listen addresses. A port, alone or with an IP address, expands to QUIC and TCP. */
@@ -68,7 +68,7 @@ export function hostAndPort(value: string): HostAndPort {
   const host = colon === -1 ? '127.0.0.1' : value.slice(0, colon).replace(/^\[(.*)\]$/, '$1')
   const port = value.slice(colon + 1)
   if ((host === '' && colon > 0) || !/^\d+$/.test(port) || Number(port) > MAX_PORT) {
-    throw new InvalidArgumentError('Give host:port, :port for every interface, or a port alone for loopback; for example 127.0.0.1:9090.')
+    throw new InvalidArgumentError('Pass host:port, :port for every interface, or a port alone for loopback; for example 127.0.0.1:9090.')
   }
   return { host, port: Number(port) }
 }
@@ -76,7 +76,7 @@ export function hostAndPort(value: string): HostAndPort {
 /** Parses `--verbose`. Each use of the flag adds one; an environment variable gives the level as a number. */
 export function level(value: string | undefined, previous: number): number {
   if (value === undefined) return previous + 1
-  if (!/^[012]$/.test(value)) throw new InvalidArgumentError('Give 0, 1 or 2.')
+  if (!/^[012]$/.test(value)) throw new InvalidArgumentError('Pass 0, 1 or 2.')
   return Number(value)
 }
 
@@ -85,7 +85,7 @@ export function wholeNumber(min: number): (value: string) => number {
   return (value) => {
     const number = Number(value)
     if (!/^\d+$/.test(value) || !Number.isSafeInteger(number) || number < min) {
-      throw new InvalidArgumentError(`Give a whole number, ${min} or more.`)
+      throw new InvalidArgumentError(`Pass a whole number, ${min} or more.`)
     }
     return number
   }

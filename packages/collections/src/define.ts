@@ -130,7 +130,7 @@ export function definePriorityQueue<P extends Priority, K, V, PriorityInput = ne
  */
 export function defineLocks(name: string, options?: CollectionOptions): Definition<LocksReader, LocksWriter>
 export function defineLocks(name: string, options?: CollectionOptions, misplaced?: unknown): Definition<LocksReader, LocksWriter> {
-  refuseGuards('the third argument of defineLocks', misplaced, 'locks have no types, so give the options as the second argument')
+  refuseGuards('the third argument of defineLocks', misplaced, 'locks have no types, so pass the options as the second argument')
   return defineKind('locks', name, undefined, options)
 }
 

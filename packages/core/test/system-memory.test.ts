@@ -6,11 +6,11 @@ const NONE = '9223372036854771712'
 const FACTS = { read: () => undefined, machine: 16_384 * MIB, constrained: Infinity, heapLimit: 4_192 * MIB, flags: '' }
 
 test.for([
-  ['no limit', '0::/', { 'memory.max': 'max', 'memory.high': 'max' }, 16_384, 'the machine'],
+  ['no limit', '0::/', { 'memory.max': 'max', 'memory.high': 'max' }, 16_384, 'the host'],
   ['a container of v2', '0::/', { 'memory.max': 512 * MIB }, 512, 'memory.max'],
   ['a throttled service', '0::/a', { 'a/memory.max': 512 * MIB, 'a/memory.high': 400 * MIB }, 400, 'a/memory.high'],
   ['a parent of v2', '0::/task/app', { 'task/memory.max': 256 * MIB, 'task/app/memory.max': 512 * MIB }, 256, 'task/memory.max'],
-  ['a limit above the machine', '0::/', { 'memory.max': 32_768 * MIB }, 16_384, 'the machine'],
+  ['a limit above the machine', '0::/', { 'memory.max': 32_768 * MIB }, 16_384, 'the host'],
   [
     'a reservation of v1, which limits nothing',
     '5:cpu:/other\n4:blkio,memory:/task\n0::/',

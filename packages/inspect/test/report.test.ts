@@ -101,8 +101,8 @@ describe('a report on the wire', () => {
   test.each([
     ['no-peer', 'the bootstrap address shop:4001 cannot be reached; check the address, and that its node is running. It will be dialled again.'],
     ['no-peer', 'no other node of this network has been found for 10 s; all nodes need the same network name'],
-    ['secret-mismatch', `no connection: ${PEER} has a different network secret; give both nodes the same secret`],
-    ['secret-mismatch', `no connection: ${PEER} requires a network secret, and this node has none; give this node the secret`],
+    ['secret-mismatch', `no connection: ${PEER} has a different network secret; set the same secret on both nodes`],
+    ['secret-mismatch', `no connection: ${PEER} requires a network secret, and this node has none; set the secret on this node`],
     ['no-leader', 'collection jobs waits: no leader for 10.0 s: 1 of 2 voters reachable'],
     ['no-leader', 'group book (17c56f61e2) waits: no leader for 10.0 s: 1 of 2 voters reachable'],
     ['no-leader', 'database shop: this client waits: no replica'],

@@ -6,7 +6,7 @@ const NAMES: readonly string[] = ['command', 'query', 'result', 'reply', 'snapsh
 export function checkCodecs(codecs: unknown): void {
   if (codecs === undefined) return
   const refuse = (problem: string): never => {
-    const expected = `give an object such as { command: schema }, with any of the fields ${NAMES.join(', ')}`
+    const expected = `pass an object such as { command: schema }, with any of the fields ${NAMES.join(', ')}`
     throw new MosaikError('ERR_INVALID_OPTION', `machine.codecs ${problem}; ${expected}`)
   }
   if (typeof codecs !== 'object' || codecs === null) return refuse(`is ${codecs === null ? 'null' : `a ${typeof codecs}`}`)

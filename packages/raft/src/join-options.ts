@@ -29,7 +29,7 @@ export interface Joined {
 
 export function checkStorage(storage: JoinOptions['storage']): void {
   if (storage === undefined || storage === null || typeof storage.open === 'function') return
-  const message = 'storage is not a log store; give memoryLog(), fileLog(directory), or an object that implements LogStore'
+  const message = 'storage is not a log store; pass memoryLog(), fileLog(directory), or an object that implements LogStore'
   throw new MosaikError('ERR_INVALID_OPTION', message, { value: storage })
 }
 
@@ -38,7 +38,7 @@ export function checkOnDisk(name: string, store: LogStore, replicas: number | un
     new MosaikError('ERR_INVALID_OPTION', `the state machine '${name}' is on disk, so its group needs ${what}`)
   if (store.location === undefined) throw needs('a data directory; set dataDir (MOSAIK_DATA_DIR), or join as a client with copy: false')
   if (replicas === undefined)
-    throw needs('replicas (MOSAIK_REPLICAS), or else a fork would lose the writes of one side; give the number of members')
+    throw needs('replicas (MOSAIK_REPLICAS), or else a fork would lose the writes of one side; set it to the number of members')
 }
 
 /** Whether a `join` brings its own store or machine. Each handle of a collection brings a machine, but reads the first. */
@@ -56,7 +56,7 @@ export function restoredBy(options: JoinOptions, machine: AnyMachine, groupId: G
   if (typeof from === 'string') return initialStateIfAny({ from, rulesVersion }, guarded, groupId)
   throw new MosaikError(
     'ERR_INVALID_OPTION',
-    `the state machine '${guarded.name}' is on disk, so restore must name a file; give restore: { from: path }`,
+    `the state machine '${guarded.name}' is on disk, so restore must name a file; pass restore: { from: path }`,
   )
 }
 
@@ -75,12 +75,12 @@ export function shareMember(joined: Joined, options: JoinOptions, machine: AnyMa
   if (machine !== undefined && !sameMachine(joined.machine, machine)) {
     throw new MosaikError(
       'ERR_MACHINE_MISMATCH',
-      `${member.env.title} is already joined on this node with a different state machine; every join must give '${machine.name}' the same constructor and codecs`,
+      `${member.env.title} is already joined on this node with a different state machine; every join must use the same constructor and codecs for '${machine.name}'`,
     )
   }
   const initial = restoredBy(options, joined.machine, member.env.groupId)
   if (initial !== undefined && !(initial instanceof Error) && initial.origin !== member.restorer.origin)
-    throw new MosaikError('ERR_INVALID_OPTION', `${member.env.title} is already joined on this node; give restore to the first join`)
+    throw new MosaikError('ERR_INVALID_OPTION', `${member.env.title} is already joined on this node; pass restore to the first join`)
   member.prefer(checkSecondHandle(options, member.env))
   return joined
 }
@@ -128,7 +128,7 @@ function checkSecondHandle(options: JoinOptions, { store, settings: first }: Fir
   if (different === undefined) return own.preference
   throw new MosaikError(
     'ERR_INVALID_OPTION',
-    `${different} differs from the value with which this node first joined the group; omit it, or give the same value`,
+    `${different} differs from the value with which this node first joined the group; omit it, or pass the same value`,
   )
 }
 

@@ -58,7 +58,7 @@ function adviceFor(cause: Error & { readonly code?: string; readonly syscall?: s
   if (diskTroubleOf(cause) === 'full') return '; free space on its disk'
   // Deno's error names the flag that is missing. No other directory on the same disk helps against a failed sync.
   const isClear = cause instanceof UnusableKey || cause.name === 'NotCapable' || cause.syscall === 'fsync'
-  return isClear ? '' : '; give each process a writable directory of its own, or start a script with client: true'
+  return isClear ? '' : '; use a separate writable directory for each process, or start a script with client: true'
 }
 
 async function readKey(disk: Disk, directory: string): Promise<SecretKey | undefined> {

@@ -76,7 +76,7 @@ export function assertDataDirIsUsed(read: Environment | undefined, system: Envir
   if (isDecided || (Array.isArray(listen) && listen.length === 0)) return
   const loss = 'so this node would keep its data only in memory'
   if (read?.['MOSAIK_DATA_DIR'] === '')
-    throw new MosaikError('ERR_INVALID_OPTION', `MOSAIK_DATA_DIR is empty, ${loss}; give it a directory, or unset it`)
+    throw new MosaikError('ERR_INVALID_OPTION', `MOSAIK_DATA_DIR is empty, ${loss}; set it to a directory, or unset it`)
   const directory = system['MOSAIK_DATA_DIR']
   if (directory?.trim())
     throw new MosaikError(
@@ -181,12 +181,12 @@ export function ignoredVariables(
 ): readonly string[] {
   if (read === undefined) return unreadVariables(system, options, caller)
   const isEmpty = read['MOSAIK_DATA_DIR'] === '' && options.dataDir === undefined
-  const empty = isEmpty ? [`MOSAIK_DATA_DIR is empty, so ${IN_MEMORY}; give it a directory, or unset it`] : []
+  const empty = isEmpty ? [`MOSAIK_DATA_DIR is empty, so ${IN_MEMORY}; set it to a directory, or unset it`] : []
   return [...empty, ...misspeltVariables(read, options)]
 }
 
 function withoutSecret({ secret }: AnyNodeOptions): string {
-  return secret === false ? 'nodes without the secret can join' : 'this node stays on its machine, where any process can join'
+  return secret === false ? 'nodes without the secret can join' : 'this node stays on its host, where any process can join'
 }
 
 /** An explicit `env: false` silences all these warnings except that of the secret. */
@@ -196,7 +196,7 @@ function unreadVariables(env: Environment, options: AnyNodeOptions, caller: stri
   const bootstrap = options.env ?? options.bootstrap ?? options.discovery?.bootstrap
   return [
     env[SECRET]?.trim() === 'none'
-      ? unread(SECRET, options.secret, 'this node stays on its machine')
+      ? unread(SECRET, options.secret, 'this node stays on its host')
       : unread(SECRET, options.secret || undefined, withoutSecret(options)),
     unread('MOSAIK_DATA_DIR', options.env ?? options.dataDir ?? options.groups?.storage, IN_MEMORY),
     unread(bootstrapVariable(env), bootstrap, 'this node does not dial its addresses'),

@@ -37,6 +37,6 @@ it('the suite compares the rows at level 6, which include those of CREATE TABLE 
   const cases = new Map()
   const runner = { describe: (_, register) => register(), it: (name, run) => cases.set(name, run) }
   stateMachineSuite('differing', () => ({ create: differing, command: () => null }), runner, { histories: 1, commands: 3 })
-  await expect(cases.get('the same commands make the same replies and the same state')()).rejects.toThrow('two machines differ')
+  await expect(cases.get('the same commands make the same replies and the same state')()).rejects.toThrow('two state machines differ')
   await expect(cases.get('a restart returns to the last checkpoint and its note')()).rejects.toThrow('has another digest')
 })

@@ -100,7 +100,7 @@ test('a consumer whose definition differs says so', () =>
     const consumer = other.streams.consume(defineStream('numbers', z.string()))
     for (const n of [1, 2]) await producer.send(n)
     await world.pass('5s')
-    expect([one.warnings, two.warnings]).toEqual([[], [expect.stringContaining('give both nodes the same definition')]])
+    expect([one.warnings, two.warnings]).toEqual([[], [expect.stringContaining('use the same definition on both nodes')]])
     await consumer.close()
   }))
 

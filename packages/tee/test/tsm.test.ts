@@ -46,7 +46,7 @@ it('stops waiting when it is asked to, and still tidies up', async () => {
 describe('ERR_TEE_UNAVAILABLE says what is missing', () => {
   it.each<[KernelOptions, string]>([
     [{ refuses: 'ENOENT' }, 'mount configfs and load the platform module'],
-    [{ refuses: 'ENXIO' }, 'this machine is not a confidential guest'],
+    [{ refuses: 'ENXIO' }, 'this host is not a confidential guest'],
     [{ refuses: 'EACCES' }, 'run as root'],
     [{ refuses: 'EBUSY' }, 'the platform failed (EBUSY'],
     [{ provider: 'other_guest' }, 'unknown attestation provider "other_guest"'],

@@ -84,7 +84,7 @@ function Contents({ collection, page }: CollectionProps): VNode {
   if (!isWanted)
     return (
       <p class="empty">
-        Reading copies all entries{collection.database && ' of the database'} to the machine of this page.{' '}
+        Reading copies all entries{collection.database && ' of the database'} to the host that serves this page.{' '}
         <button onClick={() => setWanted(true)}>Read {formatCount(size)}</button>
       </p>
     )

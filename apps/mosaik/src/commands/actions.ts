@@ -141,7 +141,7 @@ export function durationFlag(text: string): number {
   try {
     return text === '0' ? 0 : check.duration('the time', text as Duration, { min: 0 })
   } catch {
-    throw new InvalidArgumentError('give a time with its unit, like 500ms, 10s or 5m')
+    throw new InvalidArgumentError('pass a time with its unit, like 500ms, 10s or 5m')
   }
 }
 
@@ -164,5 +164,5 @@ export function checkWords(action: string, usage: string, words: readonly string
   const least = wanted.filter((word) => !word.startsWith('[')).length
   if (words.length >= least && (usage.includes('…') || words.length <= wanted.length)) return
   const given = words.length === 0 ? 'nothing' : words.map((word) => JSON.stringify(word)).join(' ')
-  throw invalidOption(`the action ${action} takes ${usage === '' ? 'no arguments' : usage}, but was given ${given}`)
+  throw invalidOption(`the action ${action} takes ${usage === '' ? 'no arguments' : usage}, but received ${given}`)
 }

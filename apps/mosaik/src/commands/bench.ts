@@ -51,7 +51,7 @@ async function benchStream({ network }: NetworkClient, run: Run<BenchFlags>): Pr
   const screen = createScreen(output, options)
   const beacons = [...network.discovery.catalog.value].filter((entry) => entry.hasTag('beacon') && entry.unreachableSince === undefined)
   if (beacons.length === 0) {
-    screen.note('no `mosaik beacon` runs in this network; measuring between two nodes on this machine')
+    screen.note('no `mosaik beacon` runs in this network; measuring between two nodes on this host')
     const other = await connect({
       dataDir: false,
       secretKey: generateSecretKey(),

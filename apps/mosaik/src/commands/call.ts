@@ -151,7 +151,7 @@ async function callHandler(
 async function inputOf({ options, output, signal, logger }: Run<CallFlags>): Promise<unknown> {
   if (options.input === undefined) {
     const stdin = fstatSync(0)
-    if (stdin.isFIFO() || stdin.isFile()) logger.warn('calling without an input; to read it from standard input, give - as the input')
+    if (stdin.isFIFO() || stdin.isFile()) logger.warn('calling without an input; to read it from standard input, pass - as the input')
     return undefined
   }
   if (options.input === '-' && process.stdin.isTTY) createScreen(output, options).note('type the input; Ctrl+D ends it')
@@ -170,7 +170,7 @@ function timeoutFlag(text: string): number {
   try {
     return check.duration('timeout', text as Duration, { min: 1, max: MAX_TIMEOUT_MS })
   } catch {
-    throw new InvalidArgumentError('Give a time of at most 24 hours with its unit, like 500ms, 10s or 5m.')
+    throw new InvalidArgumentError('Pass a time of at most 24 hours with its unit, like 500ms, 10s or 5m.')
   }
 }
 

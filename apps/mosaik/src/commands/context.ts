@@ -40,7 +40,7 @@ export const context: ProgramCommand<ContextFlags> = {
 
 function withSaved({ contexts }: Contexts, name: string, variables: Contexts['contexts'][string]): Contexts {
   if (variables['MOSAIK_NETWORK_ID'] === undefined) {
-    throw invalidOption('a context needs the name of its network; give it with --network-id')
+    throw invalidOption('a context needs the name of its network; pass it with --network-id')
   }
   return { current: name, contexts: { ...contexts, [name]: variables } }
 }

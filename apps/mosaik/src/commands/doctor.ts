@@ -70,7 +70,7 @@ async function findsPeers(run: Pick<Run, 'options' | 'signal'>, network: Network
     run.signal.throwIfAborted()
     if (!MosaikError.is(error, 'ERR_UNREACHABLE')) throw error
     const help =
-      'give the address of a node: mosaik doctor ADDRESS; a node prints its addresses when it starts (with --json, in the event `started`)'
+      'pass the address of a node: mosaik doctor ADDRESS; a node prints its addresses when it starts (with --json, in the event `started`)'
     tell(checkSecretMismatch(network) ?? { check: 'nodes', verdict: 'problem', text: 'no node was found by the name of the network', help })
     return false
   }

@@ -83,7 +83,7 @@ function showStatus({ handle, client, output, screen }: JobsRun): void {
 function stateOf(word: string): JobState {
   const state = JOB_STATE_ORDER.find((each) => each === word)
   if (state !== undefined) return state
-  throw invalidOption(`${quoted(word)} is not a state of a job; give one of ${JOB_STATE_ORDER.join(', ')}`)
+  throw invalidOption(`${quoted(word)} is not a state of a job; pass one of ${JOB_STATE_ORDER.join(', ')}`)
 }
 
 async function jobsToList({ handle, options: { words, limit }, signal, withCopy }: JobsRun): Promise<Iterable<JobInfo<unknown, unknown>>> {
@@ -207,7 +207,7 @@ function plain({ data, result, ...job }: JobInfo<unknown, unknown>): object {
 }
 
 function priorityFlag(text: string): number {
-  if (text.trim() === '' || !Number.isFinite(Number(text))) throw new InvalidArgumentError('give a number')
+  if (text.trim() === '' || !Number.isFinite(Number(text))) throw new InvalidArgumentError('pass a number')
   return Number(text)
 }
 
@@ -215,5 +215,5 @@ function priorityFlag(text: string): number {
 function dateFlag(text: string): Date {
   const day = /^\d{4}-\d\d-\d\d(?=T|$)/.exec(text)?.[0] ?? ''
   if (formatDate(Date.parse(day))?.startsWith(day) === true && !Number.isNaN(Date.parse(text))) return new Date(text)
-  throw new InvalidArgumentError('give a date in ISO 8601, like 2031-05-04 or 2031-05-04T07:00+02:00')
+  throw new InvalidArgumentError('pass a date in ISO 8601, like 2031-05-04 or 2031-05-04T07:00+02:00')
 }

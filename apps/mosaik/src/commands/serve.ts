@@ -26,8 +26,8 @@ export const serve: ProgramCommand<ServeOptions> = {
   async main({ options, output, signal, logger, connect }) {
     const { networkId, names, peers, collectionSecret: secret } = options
     if (names.length === 0 && options.sql === undefined)
-      throw invalidOption('no database was specified; give its name, or --sql with a port')
-    if (networkId === undefined) throw invalidOption('no network was specified; give its name with --network-id or MOSAIK_NETWORK_ID')
+      throw invalidOption('no database was specified; pass its name, or --sql with a port')
+    if (networkId === undefined) throw invalidOption('no network was specified; pass its name with --network-id or MOSAIK_NETWORK_ID')
     const setup = options.setup === undefined ? undefined : await loadSetup(options.setup)
     const openSqlServer = await prepareSqlServer(options, setup)
     const { bullmqBackend } = await import('@mosaik/adapters/bullmq') // the other commands start faster without it

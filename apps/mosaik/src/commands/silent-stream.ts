@@ -27,7 +27,7 @@ export function reportAbsentProducers({ network, logger }: NetworkClient, consum
     },
     get down() {
       if (refusal === undefined) return `no node sends ${sanitize(name)} to this node`
-      return `a producer of ${sanitize(name)} refuses this node (${sanitize(refusal.detail ?? refusal.name)}); give it tags with --tags, or tickets with --setup`
+      return `a producer of ${sanitize(name)} refuses this node (${sanitize(refusal.detail ?? refusal.name)}); pass tags with --tags, or tickets with --setup`
     },
     up: `a node sends ${sanitize(name)} now`,
   })

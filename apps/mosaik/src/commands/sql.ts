@@ -28,7 +28,7 @@ interface SqlFlags extends InputFlags {
 
 export const sql: ProgramCommand<SqlFlags> = {
   name: 'sql',
-  description: 'Runs a statement or a script on a database of openSql, atomically. It only reads, unless you give --write.',
+  description: 'Runs a statement or a script on a database of openSql, atomically. It only reads, unless you pass --write.',
   json: 'values',
   operands: [new Argument('[statement]', 'the SQL; default or -: the standard input')],
   flags: [

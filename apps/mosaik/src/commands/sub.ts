@@ -103,7 +103,7 @@ export type WhereRules = Readonly<Record<string, unknown>>
 /** Parses a rule such as `symbol=ETH`, `symbol=ETH,BTC` or `price>=100`, and adds it to the earlier `--where` rules. */
 export function whereFlag(text: string, others: WhereRules = {}): WhereRules {
   const [, field = '', operator = '', word = ''] = RULE.exec(text) ?? []
-  if (field === '') throw new InvalidArgumentError('Give a field and its value, like symbol=ETH or price>=100.')
+  if (field === '') throw new InvalidArgumentError('Pass a field and its value, like symbol=ETH or price>=100.')
   const name = field.trim()
   if (operator !== '=')
     return { ...others, [name]: { ...(others[name] as object | undefined), [BOUNDS[operator as keyof typeof BOUNDS]]: valueOf(word) } }

@@ -110,7 +110,7 @@ function stateOf({ status, unreachableSince, problem }: NodeState): Cell {
   if (status === 'up') return { text: 'up', colour: 'green' }
   if (unreachableSince !== undefined) return { text: `unreachable for ${formatDuration(Date.now() - unreachableSince)}`, colour: 'red' }
   return {
-    text: problem?.code === 'ERR_NOT_SERVED' ? 'gives no report' : 'no answer',
+    text: problem?.code === 'ERR_NOT_SERVED' ? 'sends no report' : 'no answer',
     colour: problem?.code === 'ERR_NOT_SERVED' ? 'gray' : 'yellow',
   }
 }

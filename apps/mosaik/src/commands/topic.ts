@@ -45,7 +45,7 @@ async function append(run: TopicRun): Promise<void> {
   const { handle, options, output, screen, signal } = run
   const { id, words } = options
   if (id !== undefined && words.length !== 1)
-    throw invalidOption(`--id names one entry, but ${plural(words.length, 'value')} were given; give exactly one`)
+    throw invalidOption(`--id names one entry, but ${plural(words.length, 'value')} were passed; pass exactly one`)
   if (words.length === 0 && process.stdin.isTTY) screen.note('type one value per line; Ctrl+D ends the input')
   for await (const value of words.length > 0 ? words.map((word) => valueOf(word)) : inputValues(run)) {
     const { result: position } = await handle.append(value, { signal, ...(id !== undefined && { id }) })
@@ -110,6 +110,6 @@ async function deleteCursor({ handle, options, output, screen, signal }: TopicRu
 function positionOf(word: string, { start, end }: Topic): number {
   if (word === 'start' || word === 'end') return word === 'start' ? start : end
   if (!/^-?\d{1,15}$/.test(word))
-    throw invalidOption(`${quoted(word)} is not a position; give a whole number, start, end, or -10 for ten before the end`)
+    throw invalidOption(`${quoted(word)} is not a position; pass a whole number, start, end, or -10 for ten before the end`)
   return word.startsWith('-') ? Math.max(start, end + Number(word)) : Number(word)
 }

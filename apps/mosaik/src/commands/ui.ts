@@ -28,7 +28,7 @@ const UNWATCHED_MS = 10_000
 
 export const ui: ProgramCommand<UiFlags> = {
   name: 'ui',
-  description: 'Serves a live page of the whole network, by default only to this machine.',
+  description: 'Serves a live page of the whole network, by default only to this host.',
   flags: [
     new Option('--port <number>', 'port to listen on; 0 for a free one').argParser(wholeNumber(0)).default(8080),
     new Option(

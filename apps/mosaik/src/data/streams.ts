@@ -28,7 +28,7 @@ export function streamOf(name: string, { streams }: Overview, given: number | un
     const known = streams.flatMap((stream) => stream.name ?? [])
     throw new MosaikError(
       'ERR_NOT_FOUND',
-      `no node has a stream ${quoted(name)}${suggestNames(name, known)} (give --wait to wait for the stream)`,
+      `no node has a stream ${quoted(name)}${suggestNames(name, known)} (pass --wait to wait for the stream)`,
     )
   }
   const [version] = versions

@@ -199,7 +199,7 @@ export function parseLifetime(text: string): { readonly ttl?: number } {
   try {
     return { ttl: check.duration('ttl', text as Duration, { min: 1 }) }
   } catch (cause) {
-    throw new MosaikError('ERR_INVALID_OPTION', `ttl is ${jsonText(text)}; give a time with its unit, like 30s, 10m or 12h, or never`, {
+    throw new MosaikError('ERR_INVALID_OPTION', `ttl is ${jsonText(text)}; use a time with its unit, like 30s, 10m or 12h, or never`, {
       cause,
     })
   }

@@ -96,8 +96,8 @@ function adviceOn(group: GroupState, now: number): Advice {
   if (health === 'at-risk' && learners.length + explained.length + notOpen.length + starting.length + told.length === 0) {
     steps.push(
       gone.length + cutOff.length > 0
-        ? 'Or start the program on another machine: a new member replaces a lost voter.'
-        : `Start the program on ${voters.total === 1 ? 'two more machines' : 'another machine'}: with three voters one may fail.`,
+        ? 'Or start the program on another host: a new member replaces a lost voter.'
+        : `Start the program on ${voters.total === 1 ? 'two more hosts' : 'another host'}: with three voters one may fail.`,
     )
   }
   if (rivals.length > 0)
@@ -171,7 +171,7 @@ function ownReasons({ health, holders, missing, isStalled }: GroupState, absent:
 }
 
 function quote(holders: readonly HolderState[], opening: string): readonly string[] {
-  const byReason = Map.groupBy(holders, ({ reason }) => reason ?? 'it gives no reason')
+  const byReason = Map.groupBy(holders, ({ reason }) => reason ?? 'it reports no reason')
   return Array.from(byReason, ([reason, those]) => `${opening} ${formatList(those.map(({ node }) => node))}: ${reason}.`).slice(
     0,
     MAX_QUOTED,

@@ -96,7 +96,7 @@ function troubleOf(who: string, { health, rivals, conflict, isStarting }: GroupS
 function storageAlerts(overview: Overview): readonly Alert[] {
   const disks = diskFindings(overview.nodes).map(({ node, finding }): Alert => {
     const severity = finding.verdict === 'problem' ? 'critical' : 'warning'
-    const title = `A disk of ${node.name} is ${severity === 'critical' ? 'full' : 'short of room'}`
+    const title = `A disk of ${node.name} is ${severity === 'critical' ? 'full' : 'low on free space'}`
     const text = `${capitalized(finding.help ?? '')}. ${finding.text}.`
     return { severity, about: { kind: 'node', id: node.peerId }, title, text, witnesses: [node.peerId] }
   })

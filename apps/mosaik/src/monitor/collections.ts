@@ -176,7 +176,7 @@ export function queueFacts({ queue }: CollectionState['details'] = {}): Readonly
 /** Describes the latest values that a collection lost in merge conflicts, one line each. */
 export function displacedLines({ displaced }: CollectionState): readonly string[] {
   return (displaced?.latest ?? []).map(({ key, kept, value }) => {
-    const cause = kept === undefined ? 'exceeded the capacity' : `gave way to ${kept}`
+    const cause = kept === undefined ? 'exceeded the capacity' : `was displaced by ${kept}`
     return `${key === undefined ? '' : `${key}: `}${value} ${cause}`
   })
 }

@@ -8,8 +8,8 @@ const HELP: Readonly<Record<string, string>> = {
   ERR_UNREACHABLE:
     'is the process running, and does the firewall allow this port? QUIC needs UDP; try the /tcp/ address as well. A node without a network secret listens only on loopback',
   ERR_TIMEOUT: 'the node responds too slowly or not at all: check its process, and firewalls that drop packets',
-  ERR_CLOCK_SKEW: 'set the clocks of both machines by NTP',
-  ERR_INVALID_OPTION: 'give an address as `mosaik-bootstrap` prints it, like /ip4/192.0.2.1/udp/4001/quic-v1',
+  ERR_CLOCK_SKEW: 'set the clocks of both hosts by NTP',
+  ERR_INVALID_OPTION: 'pass an address as `mosaik-bootstrap` prints it, like /ip4/192.0.2.1/udp/4001/quic-v1',
   ERR_PROTOCOL: 'check that the address belongs to a Mosaik node whose version is still supported',
 }
 const SECRET_HELP = 'use the same secret as the other program, byte for byte; a secret read from a file may end in a newline'

@@ -25,7 +25,7 @@ export function outboxFindings(nodes: readonly Pick<NodeState, 'report'>[]): rea
         check,
         verdict: 'warning',
         text: `the queue ${late.title} has not taken ${plural(late.waiting, 'job')} from its outbox, the first for ${formatDuration(late.waitMs)}`,
-        help: "check whether the queue is at its capacity, and whether its database has a leader; the node's log gives the cause",
+        help: "check whether the queue is at its capacity, and whether its database has a leader; the node's log shows the cause",
       })
     if (misfit !== undefined)
       found.push({

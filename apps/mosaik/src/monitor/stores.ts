@@ -5,8 +5,9 @@ import type { NameOf, ObservedNode } from './observed-node.ts'
 import type { Finding, GroupState, NodeState, Overview, StoreState } from './types.ts'
 
 const ROOM_ADVICE = {
-  short: 'remove data or enlarge the volume: the node keeps room for its next snapshots, and will soon refuse writes that add data',
-  full: 'remove data or enlarge the volume: writes that add data fail unless a majority of the voters has room',
+  short:
+    'remove data or enlarge the volume: the node reserves free space for its next snapshots, and will soon refuse writes that add data',
+  full: 'remove data or enlarge the volume: writes that add data fail unless a majority of the voters has free space',
 } as const
 const EARLIER_DATA = 'if a release has changed a key, secret, version or validator, the earlier data is there'
 

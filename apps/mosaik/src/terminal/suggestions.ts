@@ -12,7 +12,7 @@ export function suggestNames(name: string, known: Iterable<string | undefined>, 
   const given = new Set(known)
   const all = [...given].filter((each) => each !== undefined)
   if (all.length === 0)
-    return given.size === 0 ? '; there is none at all' : '; the nodes withhold the names, so give the exact one from the program'
+    return given.size === 0 ? '; there is none at all' : '; the nodes withhold the names, so pass the exact one from the program'
   const lower = name.toLowerCase()
   const alike = all.filter((each) => each.toLowerCase().includes(lower) || lower.includes(each.toLowerCase()))
   const typo = nearest(

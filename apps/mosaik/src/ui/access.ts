@@ -59,7 +59,7 @@ export function checkAccess({ method, headers, exemption }: Incoming, { token, c
   if (!OWN.has(headers['sec-fetch-site'] as string | undefined) || (origin !== undefined && URL.parse(origin)?.host !== host))
     return { status: 403, text: 'requests from other sites are not allowed' }
   if (token !== undefined && exemption !== 'login' && !matchesSecret(cookieOf(headers, cookie), token))
-    return { status: 401, text: 'a valid token is required; give the token that mosaik ui has printed' }
+    return { status: 401, text: 'a valid token is required; use the token that mosaik ui has printed' }
   if (method !== 'POST') return undefined
   if (headers['content-type'] !== 'application/json')
     return { status: 415, text: 'the content type of the request must be application/json' }

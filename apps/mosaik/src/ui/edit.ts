@@ -63,7 +63,7 @@ async function apply({ kind, handle, adapter }: OpenCollection, { old, put }: Co
   const shown = old.map((entry) => complete(mapped(entry, shownValue), adapter.fields))
   const [replaced, ...others] = shown
   if (put === undefined)
-    return replaced === undefined ? fail('ERR_INVALID_OPTION', 'the edit is empty; give "old" or "put"') : changes.remove(handle, shown)
+    return replaced === undefined ? fail('ERR_INVALID_OPTION', 'the edit is empty; set "old" or "put"') : changes.remove(handle, shown)
   if (others.length > 0) fail('ERR_INVALID_OPTION', `"put" replaces one entry, but "old" has ${shown.length}`)
   const typed = mapped(put, (text, field) => (field === 'ttl' ? text.trim() : parseTyped(text)))
   // The user never enters an index, and enters a key only for a new entry.
@@ -159,7 +159,7 @@ const queue: Changes<Queue> = {
   },
   replace: async (handle, old, { priority, value }) => {
     if (!['number', 'bigint', 'string'].includes(typeof priority) || Number.isNaN(priority))
-      fail('ERR_INVALID_DATUM', `${textOf(priority)} is not a priority; give a number or text`)
+      fail('ERR_INVALID_DATUM', `${textOf(priority)} is not a priority; enter a number or text`)
     await handle.compareExchangeValue(old['key'], old['value'], old['value'])
     if (!isQueued(handle, old)) changed()
     const written = checked(await handle.compareExchangeValue(old['key'], old['value'], value))

@@ -143,7 +143,7 @@ function logIn(response: ServerResponse, body: unknown, { token, cookie }: Acces
   const given = (body as { readonly token?: unknown } | null)?.token
   if (token === undefined) return sendJson(response, 200, {})
   if (typeof given !== 'string' || !matchesSecret(given, token))
-    return sendJson(response, 401, { message: 'the token is wrong; give the token that mosaik ui has printed' })
+    return sendJson(response, 401, { message: 'the token is wrong; enter the token that mosaik ui has printed' })
   response.setHeader('set-cookie', `${cookie}=${token}; HttpOnly; SameSite=Strict; Path=/`)
   sendJson(response, 200, {})
 }

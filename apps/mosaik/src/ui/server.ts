@@ -65,7 +65,7 @@ async function listen(server: Server, host: string, port: number): Promise<numbe
     await new Promise<void>((resolve, reject) => server.once('error', reject).listen(port, host, resolve))
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
-    const why = code === 'EADDRINUSE' ? 'another program listens there; give another --port, or 0 for a free one' : message
+    const why = code === 'EADDRINUSE' ? 'another program listens there; pass another --port, or 0 for a free one' : message
     throw new MosaikError('ERR_INVALID_OPTION', `the page cannot be served at ${host}, port ${port}: ${why}`, { cause })
   }
   return (server.address() as AddressInfo).port

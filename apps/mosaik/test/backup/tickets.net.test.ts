@@ -31,8 +31,8 @@ it.each([
 ])('commands reach a %s with tickets, and move its data to another secret', async (_, open, named) => {
   const [{ ann, mosaik, file }, next] = [await service(), await service()]
   await open(ann, { requireTicket }).insert('a', 1)
-  await expect(mosaik('map orders get a')).rejects.toThrow('give --setup')
-  await expect(mosaik(['backup', file])).rejects.toThrow(/requires a ticket.*give --setup/)
+  await expect(mosaik('map orders get a')).rejects.toThrow('pass --setup')
+  await expect(mosaik(['backup', file])).rejects.toThrow(/requires a ticket.*pass --setup/)
   await mosaik(['map', 'orders', 'set', 'b', 'two', ...SETUP])
   await mosaik(['group', 'orders', 'recover', ...SETUP])
   await mosaik(['backup', file, ...SETUP])
@@ -40,7 +40,7 @@ it.each([
   const moved = open(next.ann, { requireTicket, secret: 'sesame' })
   await next.ann.ready()
   const secrets = ['--collection-secret', 'wrong', '--collection-secret', 'sesame', '--add-secret']
-  await expect(next.mosaik(['restore', file, ...secrets])).rejects.toThrow('give --setup')
+  await expect(next.mosaik(['restore', file, ...secrets])).rejects.toThrow('pass --setup')
   await next.mosaik(['restore', file, ...secrets, ...named, ...SETUP])
   expect(Object.fromEntries(moved)).toEqual({ a: 1, b: 'two' })
 })
@@ -71,7 +71,7 @@ it('commands wait for a ticket from an issuer whose clock is ahead', async () =>
   await ann.groups.join({ key: groupKey('e'), machine: counter(), requireTicket }).execute(3)
   await ann.database('shop', { requireTicket }).writer(Orders).insert('a', 1)
   const recover = ['group', 'counter', 'recover', '--group-secret', 'e']
-  await expect(mosaik(recover)).rejects.toThrow('give --setup')
+  await expect(mosaik(recover)).rejects.toThrow('pass --setup')
 
   vi.stubEnv('ISSUER_AHEAD_MS', '4000')
   onTestFinished(() => vi.unstubAllEnvs())

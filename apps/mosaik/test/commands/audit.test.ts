@@ -86,7 +86,9 @@ it('logs SQL that may write, the actions on a group, and wrong keys and tokens',
     await catalog.until((known) => known.has(sql.group.leader))
     const request = { member: sql.group.leader, group: sql.group.id, key: groupKey('sesame') }
     for (const action of ['upgrade', 'upgrade', 'recover']) await steerGroup(endpoint, { ...request, action })
-    await expect(steerGroup(endpoint, { ...request, action: 'recover', key: groupKey('guess') })).rejects.toThrow('not the key')
+    await expect(steerGroup(endpoint, { ...request, action: 'recover', key: groupKey('guess') })).rejects.toThrow(
+      'does not belong to this group',
+    )
     expect(taken()).toEqual(['upgrade', 'upgrade', 'recover', 'refused key'])
     expect(lines.at(-1)).toContain(`peer=${endpoint.id}`)
 

@@ -114,7 +114,7 @@ it('--group takes the id of a database, and names it after a wrong one', () =>
     await db.writer(defineMap('stock')).insert('bolts', 1)
     const id = db.group.id.slice(0, 10)
     expect(await mosaik(`map stock get bolts --group ${id}`)).toEqual([1])
-    await expect(mosaik('map stock get bolts --group ffff')).rejects.toThrow(`or give ${id}`)
+    await expect(mosaik('map stock get bolts --group ffff')).rejects.toThrow(`or pass ${id}`)
   }))
 
 it('a namesake of another kind does not hide a database that could not be searched', () =>
@@ -182,7 +182,7 @@ it('commands and logs use the ids that ls shows for a database with a secret', (
     for (const id of [database.id, database.group])
       expect(await mosaik(`map stock get tea --collection-secret sesame --database ${id.slice(0, 10)}`)).toEqual([5])
     expect(await mosaik(`group ${database.id.slice(0, 10)}`)).toMatchObject([{ id: database.group }])
-    await expect(mosaik(`map ${stock.id.slice(0, 10)} ls`)).rejects.toThrow('give its name')
+    await expect(mosaik(`map ${stock.id.slice(0, 10)} ls`)).rejects.toThrow('pass its name')
     await expect(mosaik('map stokc ls')).rejects.toThrow('withhold the names')
     expect(ann.metrics.text()).toContain(`name="${stock.id.slice(0, 10)}"`)
   }))

@@ -130,5 +130,5 @@ it.each([
   ['boolean', 'yes'],
   ['JSON', ' '],
 ])('refuses the %s %j', (type, typed) => {
-  expect(() => jsonOf({ type, text: typed }, 'key')).toThrow(`does not fit the type ${type}`)
+  expect(() => jsonOf({ type, text: typed }, 'key')).toThrow(`is not of the type ${type}`)
 })

@@ -248,7 +248,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
       await button('1001').click()
       await editor().fill('1,5')
       await button('Save').click()
-      expect(await refusal()).toContain('"1,5" does not fit the type number')
+      expect(await refusal()).toContain('"1,5" is not of the type number')
     })
   })
 

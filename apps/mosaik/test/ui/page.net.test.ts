@@ -210,7 +210,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await open('collection', 'stock')
     await page
       .locator('.displaced li', { hasText: MARKUP })
-      .filter({ hasText: /: (?:1 gave way to 9|9 gave way to 1)$/ })
+      .filter({ hasText: /: (?:1 was displaced by 9|9 was displaced by 1)$/ })
       .waitFor()
     expect(await page.locator('img').count()).toBe(0)
     await page.keyboard.press('Escape')

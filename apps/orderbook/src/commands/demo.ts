@@ -20,7 +20,7 @@ interface DemoFlags {
 
 export const demoCommand: ProgramCommand<DemoFlags> = {
   name: 'demo',
-  description: 'Starts a whole market on this machine, kills its leader, and checks that no order was lost.',
+  description: 'Starts a whole market on this host, kills its leader, and checks that no order was lost.',
   flags: [
     new Option('--count <number>', 'number of instructions that each of the two traders sends').argParser(wholeNumber(1)).default(6_000),
     new Option('--rate <number>', 'instructions per second of each trader').argParser(wholeNumber(1)).default(600),
@@ -74,7 +74,7 @@ function printResult({ sums, broken, failover, throughput }: Result, output: Out
     '',
     `instructions  sent ${sent} ${is(sent, accepted)} accepted ${accepted} ${is(accepted, orders + cancelled + rejected)} orders ${orders} + cancels ${cancelled} + rejected ${rejected}; ${repeated} were sent again`,
     `orders        ${orders} ${is(orders, open + filled + cancelled)} open ${open} + filled ${filled} + cancelled ${cancelled}`,
-    `fills         on the stream ${fillsSeen} ${is(fillsSeen, fills)} in the machine ${fills}; ${lotsSeen} lots for ${notionalSeen} ticks`,
+    `fills         on the stream ${fillsSeen} ${is(fillsSeen, fills)} in the state machine ${fills}; ${lotsSeen} lots for ${notionalSeen} ticks`,
     `replicas      ${replicas} matchers with ${states === 1 ? 'the same state' : `${states} different states`}`,
     `fail-over     another leader after ${failover.leader} ms, the next fills after ${failover.fills} ms`,
     `throughput    ${throughput} instructions per second, as sent`,

@@ -32,14 +32,14 @@ export async function runAdmitted(run: Run<TicketFlags>, role: Role, overrides?:
   const { issuerKeys, token, secret } = options
   if (issuerKeys === undefined && token === undefined) return role({ network: (await connect(overrides)).network, admission: {}, signal })
   if (issuerKeys === undefined || token === undefined || secret === undefined)
-    throw new MosaikError('ERR_INVALID_OPTION', 'give --issuer-keys, --token and --secret together, because a token names the peer id')
+    throw new MosaikError('ERR_INVALID_OPTION', 'pass --issuer-keys, --token and --secret together, because a token names the peer id')
   const emit = printEvents(output)
-  const keysFile = new FollowedFile(issuerKeys, 'give --issuer-keys the lines that "issue KEY" prints')
+  const keysFile = new FollowedFile(issuerKeys, 'the file of --issuer-keys must hold the lines that "issue KEY" prints')
   // The id keeps the market's groups and stores when the keys change.
   const requireTicket = await keysFile.read((text) => jwtValidator({ id: AUDIENCE, audiences: [AUDIENCE], keys: keysIn(text) }))
   const { network } = await connect(overrides)
   const { clock, id: peerId, networkId } = network.discovery.endpoint
-  const tokenFile = new FollowedFile(token, `give --token the line that "issue KEY ${peerId}" prints`)
+  const tokenFile = new FollowedFile(token, `the file of --token must hold the line that "issue KEY ${peerId}" prints`)
   const useKeys = (text: string): void => {
     const keys = keysIn(text)
     requireTicket.update({ keys })

@@ -64,7 +64,7 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
 
 function skippedWarning(count: number, file: string | undefined): string {
   const skipped = `skipped ${count} instruction${count === 1 ? '' : 's'} as already taken, because the market has the same trader and sequence number`
-  if (file === undefined) return `${skipped}; to send new ones, give another --name or a higher --count`
+  if (file === undefined) return `${skipped}; to send new ones, pass another --name or a higher --count`
   return `${skipped}. Each file is renumbered from 1: if ${file} has new instructions, append them to the file that was sent before and send that, or use other trader names`
 }
 
@@ -74,7 +74,7 @@ function skippedWarning(count: number, file: string | undefined): string {
  */
 function checkGenerated({ name, pairs }: TraderFlags): void {
   if (pairs.length === 0)
-    throw new MosaikError('ERR_INVALID_OPTION', '--pairs is empty; give one or more pairs, such as APPLE/EUR,PEAR/EUR')
+    throw new MosaikError('ERR_INVALID_OPTION', '--pairs is empty; pass one or more pairs, such as APPLE/EUR,PEAR/EUR')
   try {
     checkMarketName('--name', name)
     for (const pair of pairs) checkMarketName('--pairs', pair)

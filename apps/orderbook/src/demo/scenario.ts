@@ -91,7 +91,7 @@ async function killLeader(cluster: DemoCluster, observer: Child, traders: readon
   const isLast = ({ lastEvent }: Child): boolean =>
     number(lastEvent('state'), 'instructions') === all && number(lastEvent('state'), 'fills') === before
   await cluster.until('the next fills', () => seen() > before || cluster.matchers.some(isLast))
-  if (seen() === before) throw new Error('no order was filled after the leader was killed; give a higher --count')
+  if (seen() === before) throw new Error('no order was filled after the leader was killed; pass a higher --count')
   const fills = Math.round(performance.now() - killedAt)
   cluster.say(`another matcher leads after ${led} ms, the next fills are seen after ${fills} ms`)
   return { leader: led, fills }

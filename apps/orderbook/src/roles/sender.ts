@@ -126,7 +126,7 @@ export class OrderSender {
       const { standings, isGap, refused } = await reports.receive({ signal })
       for (const standing of standings) this.#skips.learn(standing)
       if (this.#window.acknowledge(standings) > 0) this.#progressAt = this.#now
-      if (refused.length > 0) throw new MosaikError('ERR_TRADER_LIMIT', `the market has no room for another trader: ${refused.join()}`)
+      if (refused.length > 0) throw new MosaikError('ERR_TRADER_LIMIT', `the market cannot admit another trader: ${refused.join()}`)
       const gap = JSON.stringify(standings)
       if (!isGap || gap === this.#gap) continue
       this.#gap = gap

@@ -37,7 +37,7 @@ export async function* fromFile(file: string, options: ReadOptions): AsyncGenera
  */
 export async function checkFile(file: string, options: ReadOptions): Promise<void> {
   const found = await stat(file)
-  if (found.isDirectory()) throw new Error(`${file} is a directory; give a file of orders`)
+  if (found.isDirectory()) throw new Error(`${file} is a directory; pass a file of orders`)
   if (!found.isFile()) return
   for await (const _ of readOrders(file, options));
 }

@@ -7,7 +7,7 @@ import { sourcesAt, urlFlag } from '../online.ts'
 
 export const collateralCommand: ProgramCommand<{ file: string; out: string; url?: string }> = {
   name: 'collateral',
-  description: 'Fetches the collateral needed to verify this evidence, for machines without a network.',
+  description: 'Fetches the collateral needed to verify this evidence, for hosts without a network.',
   isLocal: true,
   operands: [fileOperand()],
   flags: [new Option('--out <bundle>', 'file to write').makeOptionMandatory(), urlFlag()],
@@ -16,7 +16,7 @@ export const collateralCommand: ProgramCommand<{ file: string; out: string; url?
     await using store = await createCollateralStore({ sources: sourcesAt(options.url), logger })
     await store.fetch(evidence, { signal })
     await writeFile(options.out, store.export())
-    output.say(`wrote ${options.out}, with collateral for ${evidence.platform} machines of this type`)
+    output.say(`wrote ${options.out}, with collateral for ${evidence.platform} hosts of this type`)
     output.event('fetched', { platform: evidence.platform, bundle: options.out })
   },
 }

@@ -37,7 +37,7 @@ interface Options {
 
 export const imageCommand: ProgramCommand<Options> = {
   name: 'image',
-  description: 'Builds an image for a TDX guest, or computes the registers of a guest that boots given files.',
+  description: 'Builds an image for a TDX guest, or computes the registers of a guest that boots the specified files.',
   isLocal: true,
   operands: [new Argument('<what>', 'what to do').choices(['build', 'measure'])],
   flags: [
@@ -126,6 +126,6 @@ function profileOf({ separator, memory, ...others }: Pairs): MachineProfile {
 
 function pair(text: string, others: Pairs): Pairs {
   const [, name, value] = /^([^=]+)=([^]*)$/.exec(text) ?? []
-  if (name === undefined || value === undefined) throw new InvalidArgumentError('Give a name and a value, like NAME=value.')
+  if (name === undefined || value === undefined) throw new InvalidArgumentError('Pass a name and a value, like NAME=value.')
   return { ...others, [name]: value }
 }

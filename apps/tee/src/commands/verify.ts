@@ -76,12 +76,12 @@ async function verifyEvidence({ platform, report }: Evidence, collateral: Collat
 
 function register(text: string, others: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
   const [, name, value] = /^(\w+)=([0-9a-f]+)$/i.exec(text) ?? []
-  if (name === undefined || value === undefined) throw new InvalidArgumentError('Give a register and its value, like mrtd=91eb….')
+  if (name === undefined || value === undefined) throw new InvalidArgumentError('Pass a register and its value, like mrtd=91eb….')
   return { ...others, [name]: value }
 }
 
 function parseTime(text: string): number {
   const time = Date.parse(text)
-  if (Number.isNaN(time)) throw new InvalidArgumentError('Give a time like 2026-01-31T12:00:00Z.')
+  if (Number.isNaN(time)) throw new InvalidArgumentError('Pass a time like 2026-01-31T12:00:00Z.')
   return time
 }

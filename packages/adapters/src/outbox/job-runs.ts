@@ -40,7 +40,7 @@ export class JobRuns<T, R> {
     if (run === undefined)
       throw new MosaikError(
         'ERR_INVALID_OPTION',
-        "toComplete() needs the job that this outbox has given to a handler; start the worker with the outbox's work(), and not the queue's",
+        "toComplete() needs the job that this outbox has passed to a handler; start the worker with the outbox's work(), and not the queue's",
       )
     const statement = completeStatement(run.row, result === undefined ? null : this.#context.staging.encodeResult(job as never, result))
     run.completion = { result }

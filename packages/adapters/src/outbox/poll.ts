@@ -63,7 +63,7 @@ function warnOfBacklog({ cursors, warn }: OutboxContext, { waiting, rejected, wa
   }
   if (rejected > 0)
     warn(
-      "has %d jobs that do not fit the queue; correct or delete the rows of mosaik_jobs whose state is 'rejected': %s",
+      "has %d jobs that are not valid for the queue; correct or delete the rows of mosaik_jobs whose state is 'rejected': %s",
       rejected,
       logOnly(error),
     )

@@ -129,7 +129,7 @@ export class StoreLimits implements SizePolicy {
     if (access.hasCopy ? access.has(key) : (await access.fetch([key], this.#store.call()))[0]) return
     throw new MosaikError(
       'ERR_FULL',
-      `${factory} may not evict from the Map ${name}, and leaves the last quarter of memoryLimit to other data; give this store another name`,
+      `${factory} may not evict from the Map ${name}, and leaves the last quarter of memoryLimit to other data; set another name for this store`,
     )
   }
 
@@ -158,7 +158,7 @@ export class StoreLimits implements SizePolicy {
       const lifting = isReserved ? '' : `, or remove the key ${KEEP_MARK} if no store keeps its entries there any more`
       warnOnce(
         logger,
-        `${factory} shares the Map ${name} with a store whose entries must stay, so its maxBytes and maxEntries do not apply; give it another name${lifting}`,
+        `${factory} shares the Map ${name} with a store whose entries must stay, so its maxBytes and maxEntries do not apply; set another name for it${lifting}`,
       )
       if (isReserved) return undefined
     } else wanted = [maxEntries ?? entries, maxBytes === 'default' ? this.#defaultBytes(bytes) : (maxBytes ?? bytes)]
@@ -172,7 +172,7 @@ export class StoreLimits implements SizePolicy {
     if (room !== undefined && bytes < DEFAULT_MAX_BYTES && bytes < room.limit / 128)
       warnOnce(
         logger,
-        `other caches leave ${factory} less than 1 % of memoryLimit for the Map ${name}, so it ${refuses ? 'is full' : 'evicts'} early; raise memoryLimit, or give each store a maxBytes`,
+        `other caches leave ${factory} less than 1 % of memoryLimit for the Map ${name}, so it ${refuses ? 'is full' : 'evicts'} early; raise memoryLimit, or set maxBytes on each store`,
       )
     if (refuses && mayBeCache && current < this.#limiter.selfLimited)
       warnOnce(

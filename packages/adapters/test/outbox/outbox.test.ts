@@ -231,7 +231,7 @@ describe('adding', () => {
       await wait(6_000)
       expect(await effectsIn(sql)).toEqual([3])
       expect(gauge(pod, 'rejected')).toBe(5)
-      expect(logged).toContainEqual(expect.stringContaining('5 jobs that do not fit'))
+      expect(logged).toContainEqual(expect.stringContaining('5 jobs that are not valid for'))
       await sql.batch(['UPDATE mosaik_jobs SET data = \'{"n":5}\' WHERE seq = 2', 'DELETE FROM mosaik_jobs WHERE seq IN (3, 4, 5)'])
       await wait(6_000)
       expect(await effectsIn(sql)).toEqual([3, 5])
@@ -252,7 +252,7 @@ describe('adding', () => {
       const { started } = record(other.sql, await outboxOf(other))
       await wait(6_000)
       expect(started).toEqual([20, 1, 30])
-      expect(logged).not.toContainEqual(expect.stringContaining('do not fit'))
+      expect(logged).not.toContainEqual(expect.stringContaining('are not valid for'))
     }))
 
   it('warns of rows for a queue that no outbox takes', () =>

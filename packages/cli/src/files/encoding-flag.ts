@@ -9,6 +9,6 @@ function standardName(name: string): string {
   try {
     return new TextDecoder(name).encoding
   } catch {
-    throw new InvalidArgumentError('Give the name of an encoding, such as utf-8, utf-16le, windows-1252 or shift_jis.')
+    throw new InvalidArgumentError('Pass the name of an encoding, such as utf-8, utf-16le, windows-1252 or shift_jis.')
   }
 }

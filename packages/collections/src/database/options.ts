@@ -61,7 +61,7 @@ export function assertSameOptions(name: string, first: DatabaseOptions, given: D
   for (const [option, value] of groupOptionsIn(options)) {
     if (option === 'storage' ? value !== first.storage : !isDeepStrictEqual(comparable(first, option), comparable(options, option)))
       throw invalid(
-        `${option} differs from the value with which this node has opened the database ${name}; omit it, or give the same value`,
+        `${option} differs from the value with which this node has opened the database ${name}; omit it, or pass the same value`,
       )
   }
   shareValidators([first.requireTicket ?? []].flat(), [options.requireTicket ?? []].flat())

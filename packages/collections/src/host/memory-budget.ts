@@ -249,7 +249,7 @@ export class MemoryBudget {
     const [largest] = [...this.#holders].reduce((a, b) => (b[1][part] > a[1][part] ? b : a))
     const limit = part === 'heap' ? 'their share of the heap' : 'memoryLimit'
     const taken = `this node's collections take ${mib(this.#used[part])}, and ${limit} is ${mib(this.#limits[part])}`
-    const which = largest.slots === undefined ? '' : ', and its list() gives the size of each collection'
+    const which = largest.slots === undefined ? '' : ', and its list() returns the size of each collection'
     return `${taken}; remove data (${largest.root.publicName} has the most${which}), or raise ${part === 'heap' ? '--max-old-space-size' : limit}`
   }
 }

@@ -9,7 +9,7 @@ import type { LocalCopy } from './local-copy.ts'
 export function warnOfStrippedField({ logger }: LocalCopy<unknown>, place: string): void {
   warnOnce(
     logger,
-    `this node's schema strips a stored field from ${place}; if other nodes use the field, give this one a schema that keeps unknown fields, such as z.looseObject, and otherwise leave the field out of the new value`,
+    `this node's schema strips a stored field from ${place}; if other nodes use the field, switch this node to a schema that keeps unknown fields, such as z.looseObject, and otherwise leave the field out of the new value`,
   )
 }
 

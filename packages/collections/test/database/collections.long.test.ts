@@ -448,7 +448,7 @@ it(
   inWorld(async (world) => {
     const { collections } = await world.node()
     for (const open of [(options) => openDatabase(collections, 'shop', options), (options) => collections.writer(Orders, options)])
-      expect(() => open({ storage: 'memory' })).toThrow('give memoryLog()')
+      expect(() => open({ storage: 'memory' })).toThrow('pass memoryLog()')
   }),
 )
 

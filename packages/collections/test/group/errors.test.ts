@@ -112,7 +112,7 @@ describe('a collection that cannot be opened', () => {
     expect(() => defineSet('x', { parse: 1 } as never)).toThrow(MosaikError)
     expect(() => defineSet('x', undefined, { secret: '' })).toThrow('secret must be a non-empty string')
     expect(() => defineMap('x', { secret: 's' } as never)).toThrow(
-      "secret is an option, but was passed among the collection's types; give options as the third argument",
+      "secret is an option, but was passed among the collection's types; pass options as the third argument",
     )
     expect(() => defineSet('x', undefined, { version: -1 })).toThrow('version is -1')
     expect(() => collections.writer(defineSet('x', undefined, { sync: { fetchBatchSize: 0 } }))).toThrow('sync.fetchBatchSize')

@@ -91,5 +91,5 @@ function asEd25519Key(key: SecretKey): Ed25519Key {
   if (Ed25519Key.is(key)) return key
   // Recognize a key from another installed copy of Mosaik by its `toJSON` text, which is the same in every release.
   if ((key as { toJSON?: () => unknown } | null | undefined)?.toJSON?.() === PRINTED) throw otherCopyError('the secret key')
-  throw new MosaikError('ERR_INVALID_OPTION', 'the given value is not a secret key; create one with secretKey(text) or generateSecretKey()')
+  throw new MosaikError('ERR_INVALID_OPTION', 'the value is not a secret key; create one with secretKey(text) or generateSecretKey()')
 }

@@ -30,7 +30,7 @@ export function issueJwt(options: Omit<JwtIssueOptions, 'key'> & { readonly key:
   if (token.length > MAX_TOKEN_BYTES) {
     throw new MosaikError(
       'ERR_TOO_LARGE',
-      `the token has ${token.length} bytes, but validators accept at most ${MAX_TOKEN_BYTES}; give it fewer claims`,
+      `the token has ${token.length} bytes, but validators accept at most ${MAX_TOKEN_BYTES}; set fewer claims`,
     )
   }
   return createTicket(JWT_CLASS, token)
@@ -50,7 +50,7 @@ function payloadOf(options: Omit<JwtIssueOptions, 'key'>): object {
   const given = { iss: texts.iss, aud: texts.aud, jti: texts.jti, iat: issuedAt, nbf: notBefore, exp: expiresAt ?? expiresIn }
   for (const [name, value] of Object.entries(given)) {
     if (value !== undefined && Object.hasOwn(claims, name))
-      throw invalid(`the claim ${name} is given twice, as claims.${name} and through its own option; remove one`)
+      throw invalid(`the claim ${name} is set twice, as claims.${name} and through its own option; remove one`)
   }
   check.oneOf('claims.sub', member(claims, 'sub'), [peer], { default: peer })
   return { ...texts, ...timesOf(options, registeredIn(claims)), ...claims }
@@ -89,7 +89,7 @@ function registeredIn(claims: Readonly<Record<string, unknown>>): Claims {
   } catch (error) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      'the option claims gives a standard JWT claim (such as iss, aud or exp) a value of the wrong type',
+      'the option claims sets a standard JWT claim (such as iss, aud or exp) to a value of the wrong type',
       { cause: error },
     )
   }

@@ -16,7 +16,7 @@ export function listedKey(name: string, key: unknown): VerifyingKey | undefined 
   if (use !== 'sig' || !KEY_TYPES.includes(kty)) return undefined
   if (kty !== 'oct' && crv !== undefined && algorithmOfCurve(crv) === undefined) return undefined
   if (kty === 'oct' && alg === undefined)
-    throw new MosaikError('ERR_INVALID_OPTION', `${name} is a secret JWK without alg; give it as { alg: 'HS256', key }`)
+    throw new MosaikError('ERR_INVALID_OPTION', `${name} is a secret JWK without alg; pass it as { alg: 'HS256', key }`)
   return algorithms.has(alg as string) ? verifyingKey({ alg, key } as JwtKeyInput, name) : undefined
 }
 

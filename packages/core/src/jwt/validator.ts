@@ -60,7 +60,7 @@ function checkKeys(keys: GivenOptions['keys'] | undefined): readonly VerifyingKe
   if (usable.length > 0) return usable
   throw new MosaikError(
     'ERR_INVALID_OPTION',
-    `keys has only JWKs for encryption or for unsupported algorithms, such as RSA and Ed448; give a signature key for one of ${[...algorithms.keys()].join(', ')}`,
+    `keys has only JWKs for encryption or for unsupported algorithms, such as RSA and Ed448; pass a signature key for one of ${[...algorithms.keys()].join(', ')}`,
   )
 }
 

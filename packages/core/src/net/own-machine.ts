@@ -16,7 +16,7 @@ export function isOnThisMachine(target: string): boolean {
 export function needsSecret(what: string): MosaikError {
   return new MosaikError(
     'ERR_INVALID_OPTION',
-    `${what} leads beyond this machine, which needs a network secret. Generate one with \`openssl rand -hex 32\`, and give it to ` +
+    `${what} leads beyond this host, which needs a network secret. Generate one with \`openssl rand -hex 32\`, and set it on ` +
       'all nodes as MOSAIK_NETWORK_SECRET (createNetwork reads it with env: true) or as the option secret. ' +
       'If the network already runs without one, also set MOSAIK_PREVIOUS_NETWORK_SECRET=none (or secret: [secret, false]) until ' +
       "all nodes have it. To admit anyone who knows the network's name, set MOSAIK_NETWORK_SECRET=none (or secret: false)",

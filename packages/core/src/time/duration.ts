@@ -12,7 +12,7 @@ export function toMs(duration: Duration): number {
   if (ms === undefined) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `${String(duration)} is not a duration; give a number of milliseconds, or a string like '250ms', '15s' or '5m'`,
+      `${String(duration)} is not a duration; pass a number of milliseconds, or a string like '250ms', '15s' or '5m'`,
     )
   }
   return ms

@@ -44,7 +44,7 @@ export async function keepTicket(
     const period = statedPeriod(copy, now) ?? (lifetime === undefined ? undefined : { expiresAt: now + lifetime, lifetime })
     if (period === undefined)
       throw invalid(
-        "lifetime is missing, and the ticket is not a JWT with exp; give the time for which it is valid, such as { lifetime: '10m' }",
+        "lifetime is missing, and the ticket is not a JWT with exp; pass the time for which it is valid, such as { lifetime: '10m' }",
       )
     const isNew = held.add(copy, { ...period, lifetime: Math.min(period.lifetime, lifetime ?? Infinity) }, now)
     return { copy, isNew }

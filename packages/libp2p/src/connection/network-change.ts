@@ -43,7 +43,7 @@ export function watchNetworkChanges(
     // keep the connection: the old address may come back, for example after a cable was unplugged briefly.
     if (was === undefined || is === undefined || is === was || hosts.has(was) || !conn.usable) return
     metrics.lost('silent').add()
-    conn.abort(new MosaikError('ERR_CLOSED', `the connection was closed because this machine's address has changed from ${was} to ${is}`))
+    conn.abort(new MosaikError('ERR_CLOSED', `the connection was closed because this host's address has changed from ${was} to ${is}`))
   }
   const probe = async (conn: PeerConnection): Promise<void> => {
     const controller = new AbortController()
@@ -57,7 +57,7 @@ export function watchNetworkChanges(
       // refused the stream, which is expected and shows that the peer is alive.
       if (!signal.aborted || !conn.usable) return
       metrics.lost('silent').add()
-      conn.abort(new MosaikError('ERR_TIMEOUT', `${conn.peer} did not answer within ${PROBE_MS} ms after this machine's network changed`))
+      conn.abort(new MosaikError('ERR_TIMEOUT', `${conn.peer} did not answer within ${PROBE_MS} ms after this host's network changed`))
     } finally {
       stopTimer()
     }
@@ -69,7 +69,7 @@ export function watchNetworkChanges(
     offset = clock.now() - clock.monotonic()
     if (offset - before.offset > SLEPT_MS || hasLost(before.hosts, hosts)) {
       const usable = [...conns()].filter((conn) => conn.usable)
-      logger.info('this machine has lost an IP address or was asleep; probing %d connections to see whether they still work', usable.length)
+      logger.info('this host has lost an IP address or was asleep; probing %d connections to see whether they still work', usable.length)
       for (const conn of usable) void probe(conn)
       probingUntil = clock.monotonic() + PROBE_MS
     }

@@ -101,7 +101,7 @@ function interfacesReporter({ listen, mdns }: ResolvedOptions, logger: Logger): 
   return () => {
     const failure = interfacesFailure()
     if (failure !== last && !isFailing) {
-      const advice = "if this persists, add this machine's IP address to the option listen or announce"
+      const advice = "if this persists, add this host's IP address to the option listen or announce"
       logger[level]('cannot list the network interfaces (%s); using the last known addresses, or loopback; %s', failure?.message, advice)
     }
     isFailing = failure !== last

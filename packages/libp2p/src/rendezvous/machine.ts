@@ -219,7 +219,7 @@ class MachinePeers implements PeerSource {
     if (hasSameKey) {
       if (processState({ pid, start }) !== 'running') return // The file may be from this node's previous run.
       this.#logger.warn(
-        'process %d runs with the same secret key as this node (%s); the network treats the two as one node. Give each node its own key',
+        'process %d runs with the same secret key as this node (%s); the network treats the two as one node. Use a different key for each node',
         pid,
         peer,
       )
@@ -245,7 +245,7 @@ class MachinePeers implements PeerSource {
     const message = error instanceof Error ? error.message : error
     if (this.#hasWarned) return this.#logger.debug('%s', message)
     this.#hasWarned = true
-    this.#logger.warn('local discovery failed, so processes on this machine may not find each other by network name: %s', message)
+    this.#logger.warn('local discovery failed, so processes on this host may not find each other by network name: %s', message)
   }
 }
 
@@ -332,7 +332,7 @@ class MachineDirectory {
     else if (user !== undefined && found.uid !== user) problem = `belongs to user ${found.uid}, not to user ${user}`
     else if (user !== undefined && (mode & 0o022) !== 0) problem = `can be written by others (mode ${mode.toString(8)} instead of 700)`
     if (problem === undefined) return found.mtimeMs
-    const what = `${this.#path}, through which processes on this machine find each other, ${problem}`
+    const what = `${this.#path}, through which processes on this host find each other, ${problem}`
     throw new MosaikError(
       'ERR_STORAGE',
       `${what}; remove it, name another directory in MOSAIK_MACHINE_DIR, or set MOSAIK_ZERO_CONFIG=off`,

@@ -54,7 +54,7 @@ it('takes a peer id for an address, also of a node that starts a moment later, a
   const alone = await start('machine')
   const { id } = await start('elsewhere', { secretKey })
   const error = await alone.connect(id).catch(String)
-  expect(error).toMatch(/ERR_UNREACHABLE|no address is known for .*among the peers known to this node, on this machine;/)
+  expect(error).toMatch(/ERR_UNREACHABLE|no address is known for .*among the peers known to this node, on this host;/)
   const dialled = alone.connect(id)
   await start('machine', { secretKey })
   expect(await dialled).toBe(id)

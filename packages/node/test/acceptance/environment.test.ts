@@ -43,15 +43,15 @@ it.each([
   [
     { MOSAIK_NETWORK_SECRET: 's' },
     false,
-    'MOSAIK_NETWORK_SECRET is set but ignored, so this node stays on its machine, where any process can join; pass env: true to createNetwork',
+    'MOSAIK_NETWORK_SECRET is set but ignored, so this node stays on its host, where any process can join; pass env: true to createNetwork',
   ],
   [
     { MOSAIK_SECRET: 's' },
     true,
-    'MOSAIK_SECRET is set but ignored, so this node stays on its machine, where any process can join; did you mean MOSAIK_NETWORK_SECRET?',
+    'MOSAIK_SECRET is set but ignored, so this node stays on its host, where any process can join; did you mean MOSAIK_NETWORK_SECRET?',
   ],
   [{ MOSAIK_DATA_DIR: '/data' }, false, `MOSAIK_DATA_DIR is set but ignored, so ${IN_MEMORY}; pass env: true to createNetwork`],
-  [{ MOSAIK_DATA_DIR: '' }, true, `MOSAIK_DATA_DIR is empty, so ${IN_MEMORY}; give it a directory, or unset it`],
+  [{ MOSAIK_DATA_DIR: '' }, true, `MOSAIK_DATA_DIR is empty, so ${IN_MEMORY}; set it to a directory, or unset it`],
   [{ MOSAIC_DATADIR: '/data' }, true, 'the environment variable MOSAIC_DATADIR is not read; did you mean MOSAIK_DATA_DIR?'],
   [{ MOSAIK_PORT: 'tcp://10.0.0.1:80', MOSAIK_ZERO_CONFIG: 'off', ...ENV }, true, undefined],
 ])('warns of %j', (env, isRead, warning) => {

@@ -107,7 +107,7 @@ it('a client without a replica is not ready, and its metrics say so', () =>
     const client = node.groups.join({ key, machine: unused, copy: false })
     const online = () => /^mosaik_groups_client_online\{.*\} (\d)/m.exec(metrics.text())?.[1]
     expect(await codeOf(client.execute('a'))).toBe('ERR_OFFLINE')
-    expect([node.whyNotReady(), online()]).toEqual([[expect.stringContaining('the same network, key, machine')], '0'])
+    expect([node.whyNotReady(), online()]).toEqual([[expect.stringContaining('the same network, key, state machine')], '0'])
     member.groups.join({ key, machine: ledger() })
     await node.ready()
     expect(online()).toBe('1')

@@ -41,7 +41,7 @@ const CASES = {
     const bus = other.streams.pubSub(definePubSub('cards'))
     await sleep(node.discovery.endpoint.clock, 5_000)
     bus.publish('ann', CARD)
-    return /did not fit its type/
+    return /did not match its type/
   },
   async 'a listener that throws a text'(node) {
     const bus = node.streams.pubSub(definePubSub('cards'))

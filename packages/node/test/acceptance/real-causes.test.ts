@@ -86,5 +86,5 @@ it('a member says that a stored command no longer fits its schema', () =>
     world.crash(network)
     disk.cutPower()
     const group = join(await world.restart(network), z.number().positive())
-    await expect(group.execute(1)).rejects.toThrow(/the stored command at index \d+ does not fit codecs.command/)
+    await expect(group.execute(1)).rejects.toThrow(/the stored command at index \d+ does not match codecs.command/)
   }))

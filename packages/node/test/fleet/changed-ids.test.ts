@@ -46,11 +46,11 @@ function machineIn(world, path = (id) => `/data/${id}`) {
 
 it.each([
   ...[own, database, collection].flatMap((form) => [
-    [`give the validator in requireTicket id: '${one.signature}'`, form({ requireTicket: one }), form({ requireTicket: both() })],
+    [`configure the validator in requireTicket with id: '${one.signature}'`, form({ requireTicket: one }), form({ requireTicket: both() })],
     ['remove requireTicket', form(), form({ requireTicket: one })],
   ]),
-  [`to 1 (now 0), and give the validator in requireTicket id: '${one.signature}'`, own({ requireTicket: one }), own()],
-  ['give validator 2', own({ requireTicket: [one, both()] }), own({ requireTicket: [both(), one] })],
+  [`to 1 (now 0), and configure the validator in requireTicket with id: '${one.signature}'`, own({ requireTicket: one }), own()],
+  ['configure validator 2', own({ requireTicket: [one, both()] }), own({ requireTicket: [both(), one] })],
   ['remove consensus.maxVoters (now 3)', own(), own({ consensus: { maxVoters: 3 } })],
   ['set sync.fetchTimeout to 1000 (now not set)', collection({ sync: { fetchTimeout: '1s' } }), collection()],
 ])(
@@ -83,7 +83,7 @@ it.each([
   [/another secret/, collection({ secret: 'a' }), collection()],
   [/another secret or key/, own(), own({ key: groupKey('b') })],
   [/another version.*rulesVersion/, own({ machine: { version: 1 } }), own({ machine: { version: 2 } })],
-  [/another machine name/, own(), own({ machine: { name: 'n' } })],
+  [/another name of the state machine/, own(), own({ machine: { name: 'n' } })],
   [/another version/, collection(), collection({ version: 2 })],
   [/kind/, collection(), collection({}, defineSet)],
 ])('a group that starts empty beside its earlier store warns once: %s', async (warning, before, after) => {

@@ -23,7 +23,7 @@ describe('MOSAIK_DATA_DIR', () => {
   it.each([
     ['/data', {}, /^MOSAIK_DATA_DIR is "\/data" but is not read, .* only in memory; pass env: true/],
     ['/data', { env: {} }, /is not read/],
-    ['', { env: true }, /^MOSAIK_DATA_DIR is empty, .*; give it a directory, or unset it/],
+    ['', { env: true }, /^MOSAIK_DATA_DIR is empty, .*; set it to a directory, or unset it/],
   ])('of %j keeps a replica with %j from starting', async (directory, options, message) => {
     await expect(start(directory, options)).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION', message: expect.stringMatching(message) })
   })
@@ -97,7 +97,7 @@ describe('a data directory', () => {
     await using _ = await createNetwork('data', { listen, dataDir: dataDir.path })
     await expect(createNetwork('data', { listen, dataDir: dataDir.path })).rejects.toMatchObject({
       code: 'ERR_STORAGE',
-      message: expect.stringMatching(/locked by process \d+.*a writable directory of its own/),
+      message: expect.stringMatching(/locked by process \d+.*a separate writable directory for each process/),
     })
   })
 
@@ -177,7 +177,7 @@ it.each([
 it.each([
   [{ secret: false, env: { MOSAIK_NETWORK_SECRET: 'x'.repeat(32) } }, 'secret: false would admit everyone'],
   [{ secret: [false], env: { MOSAIK_NETWORK_SECRET: 'x'.repeat(32) } }, 'secret: false would admit everyone'],
-  [{ secret: undefined }, 'false to admit everyone, or leave the option out to keep the node on its machine'],
+  [{ secret: undefined }, 'false to admit everyone, or leave the option out to keep the node on its host'],
   [{ secrt: 'x'.repeat(32), listen: ['0'] }, 'would keep nobody out; did you mean secret?'],
   [{ discovery: { secret: 'x'.repeat(32) } }, 'would keep nobody out'],
 ])('a node with %j does not start', async (options, message) => {

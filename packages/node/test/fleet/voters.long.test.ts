@@ -114,7 +114,7 @@ describe.each(Object.entries(FORMS))('%s', (form, open) => {
     await fleet.grow(named('large', 0, 3), { replicas: 3, memoryLimit: 2 ** 30 })
     await fleet.grow(named('small', 0, 2), { replicas: 3, memoryLimit: 2 ** 20 })
     await fleet.world.run('15s')
-    expect([fleet.voters, fleet.statusOf('small-0').reason]).toEqual([named('large', 0, 3), 'has less room in memory than the voters'])
+    expect([fleet.voters, fleet.statusOf('small-0').reason]).toEqual([named('large', 0, 3), 'has less space in memory than the voters'])
   })
 
   it('outlives the zone that came up first', async () => {

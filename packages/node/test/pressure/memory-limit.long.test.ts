@@ -99,7 +99,7 @@ it('a full database creates no collection except Locks, and lets a new node remo
       db.transaction((tx) => tx.in(missing).remove('a')),
     ]
     expect(await Promise.all(creating.map(outcome))).toEqual(creating.map(() => 'ERR_FULL'))
-    await expect(creating[0]).rejects.toThrow('its list() gives the size of each collection')
+    await expect(creating[0]).rejects.toThrow('its list() returns the size of each collection')
     await db.transaction((tx) => tx.in(pages).insert(0, tx.in(missing).get('a') ?? text(600, 1)))
     await db.writer(defineLocks('locks')).acquire('a')
     expect(db.list().map(({ name }) => name)).toEqual(['locks', 'pages'])

@@ -4,7 +4,7 @@ import type { Clock } from '@mosaik/core'
 const MAX_AGE_MS = 10_000
 /** Time between two ticks beyond which the process has slept, ms. */
 const SLEEP_MS = 2_000
-const BEHIND = `it is more than ${MAX_AGE_MS / 1_000} s behind its replica; give it more bandwidth, or open busy collections with copy: false`
+const BEHIND = `it is more than ${MAX_AGE_MS / 1_000} s behind its replica; provide more bandwidth, or open busy collections with copy: false`
 
 /** Decides by the clock whether the state of a client may be outdated. */
 export class Freshness {

@@ -62,7 +62,7 @@ export class ReplicaChoice {
   get missing(): string {
     const members = this.#members()
     if (members.length === 0)
-      return `no replica is known; start one, and give this client the same network, ${this.#shared} and requireTicket. If replicas run, mosaik doctor shows whether the group has failed on them`
+      return `no replica is known; start one, and configure this client with the same network, ${this.#shared} and requireTicket. If replicas run, mosaik doctor shows whether the group has failed on them`
     const failed = members.flatMap(({ peerId }) => (this.#failures.has(peerId) ? `${peerId}: ${this.#failures.get(peerId)?.why}` : []))
     return failed.length === 0 ? 'it is connecting to a replica' : `no replica serves this client (${failed.slice(0, 3).join('; ')})`
   }

@@ -105,11 +105,11 @@ async function openLog(
 
 function checkOwnership(directory: string, state: StoreOwnership, { owner, group }: StoreOwnership): void {
   if (owner !== undefined && state.owner !== undefined && owner !== state.owner) {
-    const advice = `Start this node with the secretKey of that peer, or give it a directory of its own`
+    const advice = `Start this node with the secretKey of that peer, or with a directory of its own`
     throw storageError(`${directory} belongs to ${state.owner}, not to ${owner}. ${advice}`)
   }
   if (group !== undefined && state.group !== undefined && group !== state.group) {
-    throw storageError(`${directory} belongs to group ${state.group}, not to ${group}. Give each group a directory of its own`)
+    throw storageError(`${directory} belongs to group ${state.group}, not to ${group}. Use a separate directory for each group`)
   }
 }
 

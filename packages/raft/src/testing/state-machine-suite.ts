@@ -77,7 +77,7 @@ export function runStateMachineCase<M extends SimMachine>(
 ): void {
   const { histories, commands, seed: first } = resolve(options)
   if (isOnDisk(builder().create()))
-    throw new MosaikError('ERR_INVALID_OPTION', 'the machine is on disk, so its cases are asynchronous; use stateMachineSuite')
+    throw new MosaikError('ERR_INVALID_OPTION', 'the state machine is on disk, so its cases are asynchronous; use stateMachineSuite')
   for (let seed = first; seed < first + histories; seed++) {
     testCase.run(new History(testCase.name, builder() as StateMachineBuilder<SimMachine>, seed, commands))
   }

@@ -74,7 +74,7 @@ it('a group that exists keeps its state, with a warning', async () => {
   await cluster.pass('3s')
   expect((await cluster.converged()).machine.query()).toBe('bundefined')
   expect(warnings).toEqual([expect.stringContaining('restore is ignored')])
-  expect(() => groups.join({ key: NEW.key, consensus: 'fast', machine: machine(), restore })).toThrow('give restore to the first join')
+  expect(() => groups.join({ key: NEW.key, consensus: 'fast', machine: machine(), restore })).toThrow('pass restore to the first join')
 })
 
 it.each([true, false])('a restored lineage merges with one that began apart (from the backup: %s)', async (isRestored) => {

@@ -218,7 +218,7 @@ it.each([
   await cluster.until(() => logged.join().includes('the store has failed'), 'the failure')
   expect(advice()).toBeUndefined()
   await cluster.until(() => advice() !== undefined, 'the advice')
-  expect(advice()).toMatch(/First make room.*MOSAIK_REJECT_ENTRY=.*may have been acknowledged/)
+  expect(advice()).toMatch(/First free up space.*MOSAIK_REJECT_ENTRY=.*may have been acknowledged/)
 
   await cluster.run(leader.groups.close())
   const groups = createGroups(leader.discovery, { reject: `${'ab'.repeat(32)}-1-1, ${/ENTRY=([\w-]+)/.exec(advice())[1]}` })

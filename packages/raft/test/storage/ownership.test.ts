@@ -22,7 +22,7 @@ async function left(call: number, work: 'append' | 'succeed'): Promise<SimDisk> 
 }
 
 it.each([
-  ['another group', { owner: 'me', group: 'users' }, /belongs to group orders, not to users\. Give each group a directory/],
+  ['another group', { owner: 'me', group: 'users' }, /belongs to group orders, not to users\. Use a separate directory for each group/],
   ['another peer', { owner: 'you', group: 'orders' }, /belongs to me, not to you\. Start this node with the secretKey/],
 ] as const)('%s is refused, and changes nothing, whatever a crash has left', { tags: ['slow'] }, async (_name, whose, message) => {
   for (const work of ['append', 'succeed'] as const) {

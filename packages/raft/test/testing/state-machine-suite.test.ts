@@ -84,7 +84,7 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return { was: BigInt(++applied) }
     }
   })()], // prettier-ignore
-  ['keeps state that is not its own', 'the same commands make the same replies', /two machines differ/, () => new (class extends Register {
+  ['keeps state that is not its own', 'the same commands make the same replies', /two state machines differ/, () => new (class extends Register {
     override apply(command: Command): Reply {
       ledger.push('x')
       this.values.set('ledger', BigInt(ledger.length))
@@ -119,13 +119,13 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return context?.offset === 3 ? { was: -1n } : super.apply(command)
     }
   })()], // prettier-ignore
-  ['looks at the term', 'in one batch, in many, and alone', /two machines differ/, () => new (class extends Register {
+  ['looks at the term', 'in one batch, in many, and alone', /two state machines differ/, () => new (class extends Register {
     override apply(command: Command, context?: ApplyContext): Reply {
       this.values.set('term', BigInt(context?.term ?? 0))
       return super.apply(command)
     }
   })()], // prettier-ignore
-  ['counts queries', 'queries change nothing', /two machines differ/, () => new (class extends Register {
+  ['counts queries', 'queries change nothing', /two state machines differ/, () => new (class extends Register {
     override query(key: string): bigint | null {
       this.values.set('queries', (this.values.get('queries') ?? 0n) + 1n)
       return super.query(key)
@@ -137,7 +137,7 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return this.#asked++
     }
   })()], // prettier-ignore
-  ['gives its own array as a reply', 'do not change when the machine continues', /the value returned at command \d+ has the reply/, () => new (class extends Register {
+  ['gives its own array as a reply', 'do not change when the state machine continues', /the value returned at command \d+ has the reply/, () => new (class extends Register {
     readonly #all: bigint[] = []
     override apply(command: Command): Reply {
       this.#all.push(1n)
@@ -145,7 +145,7 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return { was: this.#all as never }
     }
   })()], // prettier-ignore
-  ['gives its own map as a result', 'do not change when the machine continues', /has the result/, () => new (class extends Register {
+  ['gives its own map as a result', 'do not change when the state machine continues', /has the result/, () => new (class extends Register {
     override query(): bigint | null {
       return this.values as never
     }
@@ -176,14 +176,14 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       super.install(state.toSorted(([a], [b]) => (a < b ? -1 : 1)))
     }
   })()], // prettier-ignore
-  ['forgets something', 'installing a snapshot reproduces the machine', /has the reply|its state differs from the snapshot/, () => new (class extends Register {
+  ['forgets something', 'installing a snapshot reproduces the state machine', /has the reply|its state differs from the snapshot/, () => new (class extends Register {
     #count = 0n
     override apply(command: Command): Reply {
       super.apply(command)
       return { was: ++this.#count }
     }
   })()], // prettier-ignore
-  ['merges what is installed', 'installing replaces everything', /installed in a used machine, its state differs from the snapshot/, () => new (class extends Register {
+  ['merges what is installed', 'installing replaces everything', /installed in a used state machine, its state differs from the snapshot/, () => new (class extends Register {
     override install(state: State): void {
       for (const [key, value] of state) this.values.set(key, value)
     }

@@ -52,9 +52,9 @@ const PREFLIGHT = {
 }
 const EMPTY: Reply = { status: 200, body: '' }
 const NOT_FOUND =
-  "this server has libSQL's protocol in JSON, at /v2/pipeline, /v3/pipeline and /v3/cursor; give the client a URL with http or https"
+  "this server has libSQL's protocol in JSON, at /v2/pipeline, /v3/pipeline and /v3/cursor; configure the client with a URL with http or https"
 const NO_DUMP = 'this server has no /dump, and this text is not a backup; save the database with mosaik backup'
-const UNAUTHORIZED = 'the request has no valid token; give the client its authToken, or send the header "Authorization: Bearer TOKEN"'
+const UNAUTHORIZED = 'the request has no valid token; set authToken on the client, or send the header "Authorization: Bearer TOKEN"'
 
 /**
  * Returns a request handler for `node:http` or Express that serves the database of `client` with libSQL's protocol, Hrana 2 and 3
@@ -69,7 +69,7 @@ export function sqlHandler(
   options: SqlHandlerOptions,
 ): (request: IncomingMessage, response: ServerResponse, next?: () => void) => void {
   if (!(client instanceof SqlHandle))
-    throw new MosaikError('ERR_INVALID_OPTION', 'the first argument of sqlHandler is not a client; give the result of openSql()')
+    throw new MosaikError('ERR_INVALID_OPTION', 'the first argument of sqlHandler is not a client; pass the result of openSql()')
   for (const name of Object.keys(check.options('options', options))) check.oneOf('an option of sqlHandler', name, ['token', 'readToken'])
   const entrances = entrancesOf(client, options)
   const { logger } = SqlHandle.siblingsOf(client).calls.endpoint

@@ -232,5 +232,5 @@ function assertDone(reply: SqlReply): void {
   if (typeof reply === 'string') throw new MosaikError('ERR_NOT_ALLOWED', REFUSALS[reply] ?? reply)
   const { code, message } = reply.failure ?? {}
   if (code !== RESULT_CODES.FULL) throw new MosaikError('ERR_NOT_ALLOWED', String(message))
-  throw new MosaikError('ERR_FULL', "the replicas' volumes have no room for it; enlarge them, and repeat the restore")
+  throw new MosaikError('ERR_FULL', "the replicas' volumes have no free space for it; enlarge them, and repeat the restore")
 }

@@ -177,7 +177,7 @@ export class StreamPubSub implements PubSub<unknown> {
       this.#count(
         'invalid',
         1,
-        () => `messages did not fit its type; give all nodes the same definition\nCause: ${renderError(error).message}`,
+        () => `messages did not match its type; use the same definition on all nodes\nCause: ${renderError(error).message}`,
       )
       return undefined
     }

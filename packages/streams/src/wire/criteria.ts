@@ -17,7 +17,7 @@ export function resolveWhere(where: unknown): EncodedCriteria | undefined {
   if (where === undefined) return undefined
   const missing = pathOfUndefined(where, 'where')
   if (missing !== undefined) {
-    throw new MosaikError('ERR_INVALID_OPTION', `${missing} is undefined; give it a value, or leave it out to match any value`, {
+    throw new MosaikError('ERR_INVALID_OPTION', `${missing} is undefined; set it to a value, or leave it out to match any value`, {
       value: where,
     })
   }

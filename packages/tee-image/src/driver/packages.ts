@@ -53,7 +53,7 @@ export async function collectPackages(options: PackageOptions): Promise<readonly
   const lock = await readLockFile(options)
   const files = options.given === undefined ? await downloadAll(lock, options) : await readDirectory(options.given)
   const packages: Unpacked[] = []
-  for (const { bytes, url = 'a given package' } of files) {
+  for (const { bytes, url = 'a supplied package' } of files) {
     packages.push(await unpackPackage(bytes).catch((cause: Error) => refusePackage(url, cause.message, cause)))
   }
   const found = packages.map(({ name, version }, i): Locked => {

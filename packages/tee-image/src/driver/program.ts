@@ -49,7 +49,7 @@ async function readNode(): Promise<Uint8Array> {
   try {
     return await readFile(await readlink('/proc/self/exe'))
   } catch (cause) {
-    const message = "entry is a JavaScript file, so this machine's Node.js is copied into the image; run the build on Linux"
+    const message = "entry is a JavaScript file, so this host's Node.js is copied into the image; run the build on Linux"
     throw new MosaikError('ERR_INVALID_OPTION', message, { cause })
   }
 }

@@ -31,7 +31,7 @@ export function patchKernel(kernel: Uint8Array, initrdBytes: number, memory: num
   if (initrd < 0)
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `initrd has ${initrdBytes} bytes, which do not fit into ${memory} bytes of memory; give the guest more memory, or shrink the initrd`,
+      `initrd has ${initrdBytes} bytes, which do not fit into ${memory} bytes of memory; raise the guest's memory, or shrink the initrd`,
     )
   bytes.writeUInt8(QEMU, LOADER)
   bytes.writeUInt8(bytes.readUInt8(FLAGS) | CAN_USE_HEAP, FLAGS)

@@ -85,5 +85,5 @@ function readSection(bytes: Buffer, at: number): FirmwareSection | undefined {
 }
 
 function refuse(why: string): never {
-  throw new MosaikError('ERR_INVALID_OPTION', `firmware is not for TDX guests: ${why}; give an OVMF file of 2022 or newer`)
+  throw new MosaikError('ERR_INVALID_OPTION', `firmware is not for TDX guests: ${why}; pass an OVMF file of 2022 or newer`)
 }

@@ -187,13 +187,13 @@ class Store implements CollateralStore {
 
   #warnIfFixed(key: string, entry: Entry | undefined): void {
     if (entry === undefined || this.#hasSource({ platform: isTdxCollateral(entry.collateral) ? 'tdx' : 'snp' })) return
-    this.#warnIfEnding(key, entry, 'replace the bundle, or give the store a source')
+    this.#warnIfEnding(key, entry, 'replace the bundle, or add a source to the store')
   }
 
   #warnIfEnding(key: string, { ends }: Entry, advice: string): void {
     const now = this.#clock.now()
     if (ends - now > EXPIRY_NOTICE_MS) return
-    const text = 'the newest collateral (vendor certificates and lists) for %s %s, and validators refuse these machines from then on; %s'
+    const text = 'the newest collateral (vendor certificates and lists) for %s %s, and validators refuse these hosts from then on; %s'
     this.#warn('expiry', text, key, expiryText(ends, now), advice)
   }
 

@@ -34,7 +34,7 @@ const MAX_RAW_BYTES = 8 * 1024
 const REASONS: Readonly<Record<string, string>> = {
   ENOENT:
     'the kernel interface for attestation (configfs-tsm) is missing; mount configfs and load the platform module, for example tdx_guest. Guests on Azure get reports through a vTPM instead, and need a QuoteProvider of their own',
-  ENXIO: 'this machine is not a confidential guest',
+  ENXIO: 'this host is not a confidential guest',
   EACCES: 'permission denied; run as root',
   EPERM: 'permission denied; run as root',
 }

@@ -32,7 +32,7 @@ export function checkCriteria<M extends object>(name: string, criteria: Criteria
   if (criteria === undefined) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `${name} is missing; give the expected values of the measurement registers, or 'any' to accept every guest`,
+      `${name} is missing; pass the expected values of the measurement registers, or 'any' to accept every guest`,
     )
   }
   const item = (itemName: string, one: Partial<M>): Partial<M> => checkRegisters(itemName, one, registers)
@@ -40,7 +40,7 @@ export function checkCriteria<M extends object>(name: string, criteria: Criteria
   if (checked.every((one) => Object.keys(one).length > 0)) return checked as CheckedCriteria
   throw new MosaikError(
     'ERR_INVALID_OPTION',
-    `${name} names no register; give a measurement register and its expected value, or write 'any' to accept every guest`,
+    `${name} names no register; pass a measurement register and its expected value, or write 'any' to accept every guest`,
   )
 }
 
@@ -73,7 +73,7 @@ export function checkHex(name: string, value: unknown, lengths?: readonly number
 export function checkRoots(name: string, roots: readonly Uint8Array[] | undefined): readonly Uint8Array[] {
   const rootOf = (itemName: string, root: unknown): Uint8Array => {
     if (root instanceof Uint8Array) return Uint8Array.from(root)
-    throw new MosaikError('ERR_INVALID_OPTION', `${itemName} is not a Uint8Array; give a certificate as DER`)
+    throw new MosaikError('ERR_INVALID_OPTION', `${itemName} is not a Uint8Array; pass a certificate as DER`)
   }
   return roots === undefined ? [] : check.list(name, roots, rootOf, { min: 1, max: MAX_ROOTS })
 }

@@ -96,7 +96,7 @@ function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, enclave:
     machine ??
       refuseTdx(
         'no-tcb-level',
-        `Intel lists no patch level (TCB level) for the machine with versions ${platform.svns.join('.')}, PCE ${platform.pceSvn}, TDX ${tdx.join('.')}`,
+        `Intel lists no patch level (TCB level) for the host with versions ${platform.svns.join('.')}, PCE ${platform.pceSvn}, TDX ${tdx.join('.')}`,
       ),
     ...(version > 0 ? [svnLevelOf('TDX module', tdx[0] ?? 0, moduleIdentity(info, version)?.levels ?? [])] : []),
     svnLevelOf('quoting enclave', platform.enclaveSvn, enclave.levels),

@@ -14,7 +14,7 @@ export function platformKey(name: string, text: string): KeyObject {
     const key = parseKeyText(text) ?? text
     return createPublicKey(typeof key === 'string' ? key : { key, format: 'jwk' })
   } catch (cause) {
-    throw new MosaikError('ERR_INVALID_OPTION', `${name} is not a public key; give PEM or a JWK as text`, { cause })
+    throw new MosaikError('ERR_INVALID_OPTION', `${name} is not a public key; pass PEM or a JWK as text`, { cause })
   }
 }
 

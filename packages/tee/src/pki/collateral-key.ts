@@ -38,7 +38,7 @@ export function tdxMachineType(report: Uint8Array): TdxMachineType {
   const machine = certificates.map(sgxMachineOf).find((one) => one !== undefined)
   const authority = certificates.find(({ name }) => /PCK (?:Platform|Processor) CA/.test(name))
   if (machine === undefined || authority === undefined)
-    return refuseTdx('bad-certificate', 'the certificates in the quote do not identify the machine type')
+    return refuseTdx('bad-certificate', 'the certificates in the quote do not identify the type of host')
   return { fmspc: machine.fmspc, ca: authority.name.includes('Platform') ? 'platform' : 'processor' }
 }
 

@@ -43,7 +43,7 @@ const remembered = new WeakMap<TdxCollateral, { readonly copy: TdxCollateral; re
 export function newestTdxCollateral(given: readonly (TdxCollateral | undefined)[]): ReadTdxCollateral {
   const [first, ...others] = given.filter((one) => one !== undefined).map(readTdxCollateral)
   if (first === undefined)
-    return refuseTdx('no-collateral', 'no collateral for this machine; add a source or a bundle to the collateral store')
+    return refuseTdx('no-collateral', 'no collateral for this host; add a source or a bundle to the collateral store')
   return others.reduce(newest, first)
 }
 

@@ -73,7 +73,7 @@ export function checkSigned(signed: Attributed<Dated>, id: string, version: numb
 export function checkEnclaveSignature(quote: TdxQuote, machine: Certificate): void {
   const { bytes, reportData } = quote.enclave
   if (!isRawSignature(quote.enclaveSignature, bytes, machine.key)) {
-    refuseTdx('bad-signature', `the quoting enclave's report is not signed by the machine's certified key`)
+    refuseTdx('bad-signature', `the quoting enclave's report is not signed by the host's certified key`)
   }
   const expected = sha256(quote.key, quote.authData)
   if (compareBytes(reportData.subarray(0, HASH_BYTES), expected) !== 0 || !isZero(reportData.subarray(HASH_BYTES))) {
@@ -95,10 +95,10 @@ export function checkQuoteSignature({ signature, signed, key }: TdxQuote): void 
 export function checkMachine(certificate: Certificate, info: TcbInfo): SgxMachine {
   const machine =
     sgxMachineOf(certificate) ??
-    refuseTdx('bad-certificate', `the certificate ${certificate.name} has no valid SGX extension that describes a machine`)
+    refuseTdx('bad-certificate', `the certificate ${certificate.name} has no valid SGX extension that describes a host`)
   if (machine.fmspc !== info.fmspc || machine.pceId !== info.pceId) {
     const [found, expected] = [machine, info].map(({ fmspc, pceId }) => `FMSPC ${fmspc} and PCEID ${pceId}`)
-    refuseTdx('wrong-collateral', `the collateral is for machines with ${expected}; this machine has ${found}`)
+    refuseTdx('wrong-collateral', `the collateral is for hosts with ${expected}; this host has ${found}`)
   }
   return machine
 }

@@ -68,7 +68,7 @@ export function readBundle(bytes: Uint8Array): Bundle {
   } catch (cause) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `bundle cannot be read: ${(cause as Error).message}; give a file that a collateral store's export() has written`,
+      `bundle cannot be read: ${(cause as Error).message}; pass a file that a collateral store's export() has written`,
       { cause },
     )
   }

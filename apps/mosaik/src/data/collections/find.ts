@@ -35,7 +35,7 @@ export function accessible(found: CollectionState, secret: string | undefined): 
   const { name = '', kind } = found
   const { hasSecret } = found.definition
   const title = `${kind} ${quoted(name)}`
-  if (hasSecret && secret === undefined) throw invalidOption(`the ${title} has a secret; give it with --collection-secret`)
+  if (hasSecret && secret === undefined) throw invalidOption(`the ${title} has a secret; pass it with --collection-secret`)
   if (!hasSecret && secret !== undefined) throw invalidOption(`the ${title} has no secret; leave out --collection-secret`)
   return found
 }
@@ -205,13 +205,13 @@ function choose({ name, kind, group }: CollectionQuery, collections: readonly Co
   if (ids.length > 0)
     throw new MosaikError(
       'ERR_NOT_FOUND',
-      `no ${kind} ${quoted(name)} is in a group ${quoted(group ?? '')}; leave out --group, or give ${[...new Set(ids)].join(' or ')}`,
+      `no ${kind} ${quoted(name)} is in a group ${quoted(group ?? '')}; leave out --group, or pass ${[...new Set(ids)].join(' or ')}`,
     )
   const [other] = named
   if (other !== undefined && group === undefined)
     throw invalidOption(`${quoted(name)} is a ${other.kind}; use: mosaik ${commandNameOf(other.kind)} ${sanitize(name)} …`)
   if (collections.some(({ id }) => shortId(id) === name))
-    throw invalidOption(`${name} is the id of a collection; give its name, as the program defines it`)
+    throw invalidOption(`${name} is the id of a collection; pass its name, as the program defines it`)
   const known = collections.filter((each) => each.kind === kind).map((each) => each.name)
   throw new MosaikError('ERR_NOT_FOUND', `no program has a ${kind} ${quoted(name)} open${suggestNames(name, known)}`)
 }

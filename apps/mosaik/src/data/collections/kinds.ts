@@ -78,7 +78,7 @@ const map: KindAdapter<MapWriter<unknown, unknown>> = {
 const vec: KindAdapter<VecWriter<unknown>> = {
   description: 'Reads and writes a list',
   fields: ['index', 'value'],
-  usage: { set: 'INDEX VALUE (to append, give the length as INDEX)', get: 'INDEX', delete: 'INDEX' },
+  usage: { set: 'INDEX VALUE (to append, pass the length as INDEX)', get: 'INDEX', delete: 'INDEX' },
   *entries(handle) {
     let index = 0
     for (const value of handle) yield { index: index++, value }
@@ -93,7 +93,7 @@ const vec: KindAdapter<VecWriter<unknown>> = {
     return handle.set(index < 0 ? handle.length + index : index, value)
   },
   delete: async (handle, [word = '', ...others]) => {
-    if (others.length > 0) throw invalidOption('give only one index: each removal shifts the later items')
+    if (others.length > 0) throw invalidOption('pass only one index: each removal shifts the later items')
     const index = indexOf(word)
     if (handle.at(index) === undefined) return 0
     await handle.remove(index < 0 ? handle.length + index : index)
@@ -205,14 +205,14 @@ function numberOf({ result }: Committed<unknown>): number {
 }
 
 function indexOf(word: string): number {
-  if (!/^-?\d+$/.test(word)) throw invalidOption(`${JSON.stringify(word)} is not an index; give a whole number, -1 for the last item`)
+  if (!/^-?\d+$/.test(word)) throw invalidOption(`${JSON.stringify(word)} is not an index; pass a whole number, -1 for the last item`)
   return Number(word)
 }
 
 function onlyOne(entries: readonly CollectionEntry[]): unknown {
   const [entry, ...others] = entries
   if (entry === undefined || others.length > 0)
-    throw invalidOption(`the collection takes exactly one value, but ${entries.length} were given`)
+    throw invalidOption(`the collection takes exactly one value, but ${entries.length} were passed`)
   return entry['value']
 }
 

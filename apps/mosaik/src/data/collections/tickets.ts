@@ -6,7 +6,7 @@ import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState } from '../../monitor/index.ts'
 import { plural } from '../../terminal/units.ts'
 
-const GIVE_TICKET = 'give --setup a module whose start(network) adds a valid ticket'
+const GIVE_TICKET = 'pass --setup with a module whose start(network) adds a valid ticket'
 const CORRECT_TIMES = "check the token's times and the clocks of the issuer and the members, or raise their validator's leeway"
 /** Time for which a command waits for its ticket to become valid, ms. */
 const EARLY_TICKET_MS = 60_000
@@ -24,8 +24,8 @@ export function validatorsOf({ setup, network }: NetworkClient, found: Collectio
   const name = [reported ?? [], setup?.names ?? []].flat().find((each) => storeIdOf(each, version) === id) ?? id
   const requireTicket = [setup?.module.options?.(name)?.requireTicket ?? []].flat()
   if (requireTicket.length !== validators) {
-    const way = `give --setup a module whose options(${JSON.stringify(name)}) returns the same requireTicket, and whose start(network) adds a ticket`
-    const ifUnnamed = name === id ? '. Its nodes withhold its name, so give that with --database or --only' : ''
+    const way = `pass --setup with a module whose options(${JSON.stringify(name)}) returns the same requireTicket, and whose start(network) adds a ticket`
+    const ifUnnamed = name === id ? '. Its nodes withhold its name, so pass that with --database or --only' : ''
     throw new MosaikError('ERR_NOT_ALLOWED', `the ${found.kind} has ${plural(validators, 'ticket validator')}; ${way}${ifUnnamed}`)
   }
   const { endpoint, me } = network.discovery
@@ -41,8 +41,8 @@ export function validatorsOf({ setup, network }: NetworkClient, found: Collectio
 /** Returns the error for a group id that differs from that of the running `noun`. */
 export function otherGroup(noun: string, { hasSecret, validators }: CollectionState['definition']): MosaikError {
   const causes = [
-    ...(hasSecret || validators === 0 ? ['another secret; give it with --collection-secret'] : []),
-    ...(validators > 0 ? ['other ticket validators; give those of --setup the same id, or the same options if they have none'] : []),
+    ...(hasSecret || validators === 0 ? ['another secret; pass it with --collection-secret'] : []),
+    ...(validators > 0 ? ['other ticket validators; set the same id on those of --setup, or the same options if they have none'] : []),
   ]
   return new MosaikError('ERR_NOT_ALLOWED', `the ${noun} has ${causes.join('. Or it has ')}`)
 }

@@ -30,7 +30,7 @@ export function checkTypes(
     if (other === -1) continue
     const found = entries[other]?.[field]
     const help =
-      type === 'string' ? 'give --text to read all cells as text' : 'correct the column, or import a JSON file, whose types are not checked'
+      type === 'string' ? 'pass --text to read all cells as text' : 'correct the column, or import a JSON file, whose types are not checked'
     const message = `${field} is ${quotedValue(found)}, ${nameOf(typeof found)}, but each stored ${field} is ${nameOf(type)}; ${help}`
     throw new LineError({ line: lines[other] as number }, message).in(file)
   }

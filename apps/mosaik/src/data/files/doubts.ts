@@ -18,7 +18,7 @@ export function tableDoubts(names: readonly string[], rows: readonly TableRow[],
     const numbers = rows.filter((row) => isFormattedNumber(cellOf(row)))
     if (odd === undefined || 2 * numbers.length <= rows.length) return []
     return [
-      `line ${odd.line}: ${name} is ${excerpt(cellOf(odd))}, so the whole column is read as text; write plain numbers, or give --text`,
+      `line ${odd.line}: ${name} is ${excerpt(cellOf(odd))}, so the whole column is read as text; write plain numbers, or pass --text`,
     ]
   })
   const last = rows.at(-1)

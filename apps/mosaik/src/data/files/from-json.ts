@@ -52,7 +52,7 @@ function* keyed(records: readonly FileRecord[], shape: EntryShape): Generator<Lo
   if (bare !== undefined && valueless !== undefined)
     throw new LineError(
       valueless,
-      `the field "value" is missing here, but line ${bare.line} has that field; give all entries the same fields`,
+      `the field "value" is missing here, but line ${bare.line} has that field; use the same fields in all entries`,
     )
   for (const record of records) {
     const { key, priority, expires, rest } = split(record, shape)

@@ -37,7 +37,7 @@ const STATISTICS = ['size', 'encoding', 'time', 'timestamp', 'mem', 'idle', 'fre
 const FIELDS = new Set([...VALUES, ...MARKS, ...LIFETIMES, ...STATISTICS, 'key', 'type'])
 /** Matches the name of a field that may be about a lifetime. */
 const LIFETIME = /ttl(?!e)|expir|^(?:exp?|px)(?:_?at)?$|life|to.?live|until|deadline|timeout|max.?age/
-const IF_NO_DUMP = 'if the file is not a dump of Redis, give --format jsonl'
+const IF_NO_DUMP = 'if the file is not a dump of Redis, pass --format jsonl'
 /** A time from this number on is Unix time in ms, as RIOT's `ttl` is. As seconds it would be 3 000 years. */
 const FIRST_TIME = 1e11
 
@@ -86,7 +86,7 @@ function fromKeyedObject(record: FileRecord, isDemanded: boolean, prefix: string
   if (displaced !== undefined)
     throw new LineError(
       displaced.place,
-      `the whole dump is unusable, even without this key, which lacks its own value: after a stream, such as BullMQ's events, npm's redis-dump gives each key the value of a later one; ${HOW_TO_DUMP}; ${IF_NO_DUMP}`,
+      `the whole dump is unusable, even without this key, which lacks its own value: after a stream, such as BullMQ's events, npm's redis-dump writes each key with the value of a later one; ${HOW_TO_DUMP}; ${IF_NO_DUMP}`,
     )
   return {
     found: members

@@ -6,7 +6,7 @@ import { CONFLICT_STEPS, describeSide } from '../../monitor/advice.ts'
 import type { GroupState } from '../../monitor/index.ts'
 import { quoted, sanitize } from '../../terminal/text.ts'
 
-const GIVE_KEY = 'give --group-secret the text that its members pass to groupKey()'
+const GIVE_KEY = 'pass --group-secret with the text that its members pass to groupKey()'
 const READ_BACKUP =
   'A group with its own sqliteMachine takes no SQL from outside: run "mosaik backup copy.db --only NAME --group-secret …", and read that file with sqlite3'
 

@@ -21,7 +21,7 @@ export function parseScript(given: string): ScriptStatement[] {
   const text = given.includes('\n') ? given : given.replaceAll('\r', '\n')
   if (exceedsCall(text)) throw scriptTooLarge()
   const statements = withLines(text.endsWith('\x1a') ? text.slice(0, -1) : text)
-  if (statements.length === 0) throw invalidOption('there is no statement; give one as an argument, or a script on the standard input')
+  if (statements.length === 0) throw invalidOption('there is no statement; pass one as an argument, or a script on the standard input')
   const foreign = statements.find(({ sql }) => /^[.\\`#]/.test(sql))
   if (foreign !== undefined)
     throw scriptError(foreign, `${quoted(foreign.sql.split(LINE_END, 1).join().slice(0, 40))} is not SQL; remove it`)
@@ -32,7 +32,7 @@ export function parseScript(given: string): ScriptStatement[] {
   const bounds = statements.filter(({ sql }) => ['begin', 'commit', 'rollback'].includes(scriptStepOf(sql) ?? ''))
   const steps = bounds.map(({ sql }) => scriptStepOf(sql)).join()
   if (steps.endsWith('begin'))
-    throw scriptError(bounds.at(-1), 'this BEGIN has no COMMIT, so the script may be incomplete; give the whole transaction in one script')
+    throw scriptError(bounds.at(-1), 'this BEGIN has no COMMIT, so the script may be incomplete; put the whole transaction in one script')
   const isWrapped = steps === 'begin,commit' && bounds[0] === statements[0] && bounds[1] === statements.at(-1)
   return isWrapped ? statements.slice(1, -1) : statements
 }

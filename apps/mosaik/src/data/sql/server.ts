@@ -34,10 +34,11 @@ export async function prepareSqlServer(
   { sql: at, groupSecret, sqlRestore }: SqlServeFlags,
   setup: Setup | undefined,
 ): Promise<((network: Network) => SqlServer) | undefined> {
-  if (at === undefined && sqlRestore !== undefined) throw invalidOption('--sql-restore has no effect without --sql; give a port too')
+  if (at === undefined && sqlRestore !== undefined)
+    throw invalidOption('--sql-restore has no effect without --sql; pass --sql with a port too')
   if (at === undefined) return undefined
   if (groupSecret === undefined)
-    throw invalidOption('--sql needs the key of the database; give all replicas the same --group-secret or MOSAIK_CLI_GROUP_SECRET')
+    throw invalidOption('--sql needs the key of the database; start all replicas with the same --group-secret or MOSAIK_CLI_GROUP_SECRET')
   const tokens = { write: tokensIn(TOKEN_VARIABLES.write), read: tokensIn(TOKEN_VARIABLES.read) }
   checkedTokenLists(TOKEN_VARIABLES, tokens)
   // The other commands also run where `node:sqlite` does not.
@@ -70,7 +71,7 @@ function serverOf(handler: RequestListener, { discovery }: Network): Server {
 
 async function listen(server: Server, { host, port }: HostAndPort): Promise<string> {
   await once(server.listen(port, host === '' ? undefined : host), 'listening').catch((cause: Error) => {
-    throw new MosaikError('ERR_LISTEN', `--sql cannot listen (${cause.message}); give another port`, { cause })
+    throw new MosaikError('ERR_LISTEN', `--sql cannot listen (${cause.message}); pass another port`, { cause })
   })
   const bound = server.address() as AddressInfo
   return `http://${bound.family === 'IPv6' ? `[${bound.address}]` : bound.address}:${bound.port}`

@@ -14,7 +14,7 @@ const SHARES = { short: 0.8, events: 1 / 64, fresh: 1 / 4, new: 0.9, untraced: 1
  */
 const SURVEY = { queues: 10_000, jobs: 64, ms: 250, change: 0.03 }
 const KEEPS_FINISHED =
-  "%d of BullMQ's %d jobs have finished, and room is short; set removeOnComplete and removeOnFail, or call queue.clean()"
+  "%d of BullMQ's %d jobs have finished, and free space is low; set removeOnComplete and removeOnFail, or call queue.clean()"
 
 /** The share up to which a call may add data. */
 export type CallShare = 'new' | 'untraced' | 'active'
@@ -56,7 +56,7 @@ export class QueueRoom {
     const [refusal, now] = [this.refusal(limits, bytes, 'start'), this.#endpoint.clock.monotonic()]
     if (refusal === undefined || now < this.#quietUntil) return refusal === undefined
     this.#quietUntil = now + 60_000
-    this.#endpoint.logger.warn("BullMQ's workers get no jobs until there is room\n%s", refusal.message)
+    this.#endpoint.logger.warn("BullMQ's workers get no jobs until there is free space\n%s", refusal.message)
     return false
   }
 

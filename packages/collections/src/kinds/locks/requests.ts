@@ -220,7 +220,7 @@ export class LockRequests {
     if (grant?.isOutdated === true || (isNew && !gate.isOpen) || (grant === undefined && lock !== undefined)) {
       void this.#release(lease, number)
       if (lock === undefined) return this.#begin(call)
-      const why = 'another Raft log (lineage) of the collection has given out a higher token; acquire the lock again'
+      const why = 'another Raft log (lineage) of the collection has issued a higher token; acquire the lock again'
       return lock.end(() => new MosaikError('ERR_LEASE_LOST', `the lock ${call.name} of ${name} is lost, because ${why}`))
     }
     if (grant === undefined || lock !== undefined) return

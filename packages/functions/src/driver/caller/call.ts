@@ -201,7 +201,7 @@ export class OutgoingCall implements DueCall, RouteWish, Waiter<OutgoingCall> {
       // The link reuses the frame's bytes, so the error must not keep a view of them.
       if (MosaikError.is(cause) && cause.datum === frame.value) Object.assign(cause, { datum: frame.value.slice() })
       const what = frame.type === 'error' ? 'an error' : 'a result'
-      const message = `function ${parts.name} on ${route.peerId} sent ${what} that does not fit this node's type: ${textOfThrown(cause)}`
+      const message = `function ${parts.name} on ${route.peerId} sent ${what} that does not match this node's type: ${textOfThrown(cause)}`
       route.load.failed(now - attempt.sentAt)
       return this.fail('ERR_HANDLER_FAILED', message, { cause })
     }
@@ -281,7 +281,7 @@ export class OutgoingCall implements DueCall, RouteWish, Waiter<OutgoingCall> {
     const { peer, reason: value } = refusal
     this.#note(peer)
     if (value.code === FunctionCloseReasons.NoCapacity.code)
-      this.fail('ERR_BUSY', `function ${parts.name} still had no room ${after}; ${value.detail ?? ADD_ROOM}`, { value })
+      this.fail('ERR_BUSY', `function ${parts.name} was still busy ${after}; ${value.detail ?? ADD_ROOM}`, { value })
     else
       this.fail('ERR_NOT_ALLOWED', `the handler of function ${parts.name} on ${peer} does not admit this node: ${value.detail}`, { value })
   }

@@ -95,7 +95,7 @@ export class CallDispatcher implements CallOwner, RouteEvents {
     const late = (): Error =>
       new MosaikError(
         'ERR_OFFLINE',
-        `function ${this.parts.name} was not called, because this node was still looking for its peers after ${Math.round(timeout)} ms; give callAll a longer timeout, and check the bootstrap addresses`,
+        `function ${this.parts.name} was not called, because this node was still looking for its peers after ${Math.round(timeout)} ms; pass a longer timeout to callAll, and check the bootstrap addresses`,
       )
     await deadline(clock, timeout, poll, late, { signal })
     this.#host.roster.refresh()

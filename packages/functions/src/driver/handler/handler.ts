@@ -161,7 +161,7 @@ export class ServedFunction implements FunctionHandler, RunOwner {
     const { inflight } = this.tally
     if (inflight > 0)
       this.context.logger.warn(
-        'function %s still has %d running calls at the timeout of close(), so they are cancelled; give close() a longer timeout',
+        'function %s still has %d running calls at the timeout of close(), so they are cancelled; pass a longer timeout to close()',
         this.parts.name,
         inflight,
       )

@@ -225,8 +225,8 @@ class KadRendezvous implements RendezvousSession {
   }
 
   #missing(what: string): string {
-    if (!this.#populated) return `no node of the DHT is reachable; bootstrap: ${this.#settings.bootstrap.join(', ') || 'none given'}`
-    return what === 'provide' && this.#own.isWaiting ? 'no relay has given this node an address yet' : 'no node of the DHT answered'
+    if (!this.#populated) return `no node of the DHT is reachable; bootstrap: ${this.#settings.bootstrap.join(', ') || 'none set'}`
+    return what === 'provide' && this.#own.isWaiting ? 'no relay has assigned an address to this node yet' : 'no node of the DHT answered'
   }
 
   #closedError(what: string): MosaikError {

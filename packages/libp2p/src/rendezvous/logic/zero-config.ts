@@ -43,7 +43,7 @@ function includes(scope: ZeroConfig, needed: ZeroConfigScope): boolean {
 
 /** Returns a phrase for each enabled way of finding peers, for use in error messages. */
 export const describeSources = ({ machine, mdns, mainline }: DiscoverySources): string[] => [
-  ...(machine ? ['on this machine'] : []),
+  ...(machine ? ['on this host'] : []),
   ...(mdns ? ['on the local network (mDNS)'] : []),
   ...(mainline ? ['in the Mainline DHT'] : []),
 ]

@@ -117,7 +117,7 @@ class ConfigMismatchDetector {
     warned.add(peerId)
     this.#context.metrics.configMismatches.add()
     this.#context.logger.warn(
-      '%s has the key of %s but different settings, so the two nodes form separate groups; give both the same machine (its name and version, or the kind of collection) and the same consensus, sync and requireTicket options',
+      '%s has the key of %s but different settings, so the two nodes form separate groups; on both, use the same state machine (its name and version, or the kind of collection) and the same consensus, sync and requireTicket options',
       peerId,
       group.title,
     )

@@ -79,7 +79,7 @@ function initialStateIn({ from: path, rulesVersion: given }: BackupFile, machine
   const backup = new GuardedDisk(machine).openBackup(path)
   const { meta, rulesVersion = given ?? 0 } = (backup.note && noteOf(path, backup.note)) ?? {}
   if (rulesVersion !== (given ?? rulesVersion)) {
-    const message = `restore.rulesVersion is ${given}, but ${path} is a backup with rulesVersion ${rulesVersion}; give it only for a file of another program`
+    const message = `restore.rulesVersion is ${given}, but ${path} is a backup with rulesVersion ${rulesVersion}; set it only for a file of another program`
     throw new MosaikError('ERR_INVALID_OPTION', message)
   }
   if (rulesVersion > machine.rulesVersion) {
@@ -108,7 +108,7 @@ function noteOf(path: string, note: Uint8Array): Note {
   try {
     return decodeNote(note)
   } catch (cause) {
-    const message = `${path} is damaged, or a later release has written it (${thrownText(cause)}); give another file`
+    const message = `${path} is damaged, or a later release has written it (${thrownText(cause)}); pass another file`
     throw new MosaikError('ERR_INVALID_DATUM', message, { cause })
   }
 }

@@ -29,7 +29,7 @@ export async function recoverMember(
 ): Promise<RecoveredMember & { readonly note?: Uint8Array }> {
   const { store, background, logger } = context.env
   const directory = await makeDirectory(store)
-  const onKilled = (): void => void machine.close().catch((error: unknown) => logger.warn('closing the machine failed: %o', error))
+  const onKilled = (): void => void machine.close().catch((error: unknown) => logger.warn('closing the state machine failed: %o', error))
   const real = store.location?.disk.realDirectory?.(directory, onKilled) ?? directory
   await aside.open(real)
   if (!damage.isStateLost && context.ended === undefined) await conversion.convert({ directory: real }, signal)
@@ -37,7 +37,7 @@ export async function recoverMember(
   const note = found && readNote(found)
   const misfit = (why: string): Error =>
     storageError(
-      `the state in ${directory} does not fit its log: ${why}. If the other members have the data, move ${store.location?.directory} away and restart: this node joins as a new member. To start a new group from a file, use the option restore`,
+      `the state in ${directory} does not match its log: ${why}. If the other members have the data, move ${store.location?.directory} away and restart: this node joins as a new member. To start a new group from a file, use the option restore`,
     )
   for (;;) {
     const stored = await restoreFrom(store, () => background.next())

@@ -5,7 +5,7 @@ import type { FailedPlace } from '../machine/failed-entry.ts'
 import type { ApplyTrace } from './apply-trace.ts'
 
 const WAY_OUT =
-  '%s has failed again: %s. First make room on the volume or repair the disk. Only if that cannot help, stop all members, and start each with MOSAIK_REJECT_ENTRY=%s. That entry may have been acknowledged, and its changes are then lost'
+  '%s has failed again: %s. First free up space on the volume or repair the disk. Only if that cannot help, stop all members, and start each with MOSAIK_REJECT_ENTRY=%s. That entry may have been acknowledged, and its changes are then lost'
 /** Growth of the state that counts like a millisecond of work, in bytes. */
 const BYTES_PER_MS = 65_536
 

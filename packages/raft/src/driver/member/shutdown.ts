@@ -121,7 +121,7 @@ export class GracefulShutdown {
     if (snapshots.hasUnsavedChanges && s !== undefined && s.log.commandsUpTo(s.commit) > 0) env.logger.warn(UNSAVED)
     const remaining = [migration.unfinished() ?? [], s?.closing === undefined ? [] : remainingWork(s)].flat()
     if (remaining.length === 0) return
-    const advice = this.#isLate ? 'Give network.close() a longer timeout' : 'Close members while the group has a leader'
+    const advice = this.#isLate ? 'Pass a longer timeout to network.close()' : 'Close members while the group has a leader'
     env.logger.warn('this member was closed with work remaining: %s. %s', remaining.join('; '), advice)
   }
 }

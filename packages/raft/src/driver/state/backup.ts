@@ -60,20 +60,20 @@ export async function encodeGroupBackup(
 
 /** Finds a group's state in the option `restore`. Throws `ERR_INVALID_DATUM` and `ERR_INVALID_OPTION`. */
 export function initialStateOf(file: Uint8Array, machine: GuardedMachine, groupId: GroupId, name: string | undefined): InitialState {
-  if (!isBytes(file)) throw refused(`restore has the type ${typeof file}; give the contents of a backup, as in await readFile(path)`)
+  if (!isBytes(file)) throw refused(`restore has the type ${typeof file}; pass the contents of a backup, as in await readFile(path)`)
   if (!machine.profile.isOwn) throw refused('restore is not for collections; use "mosaik restore"')
   const all = groupsIn(file)
   const fitting = all.filter((each) => each.machine.name === machine.name)
   if (fitting.length === 0) {
     const found = all.length === 0 ? 'collections, which "mosaik restore" loads' : all.map((each) => `'${each.machine.name}'`).join(', ')
-    throw refused(`${FILE} has no state machine '${machine.name}', only ${found}; give a backup of this machine`)
+    throw refused(`${FILE} has no state machine '${machine.name}', only ${found}; pass a backup of this state machine`)
   }
   const choices = [fitting, fitting.filter((each) => each.group === groupId), fitting.filter((each) => each.name === name)]
   const [saved] = choices.find(({ length }) => length === 1) ?? []
   if (saved === undefined) {
     const found = fitting.map((each) => `${each.name ?? 'unnamed'} (${shortId(each.group)})`).join(', ')
     throw refused(
-      `${FILE} has several groups of the state machine '${machine.name}': ${found}; give the name of one, or save it alone with --only`,
+      `${FILE} has several groups of the state machine '${machine.name}': ${found}; pass the name of one, or save it alone with --only`,
     )
   }
   const { group, machine: facts, version, items } = saved
@@ -94,7 +94,7 @@ function groupsIn(file: Uint8Array): readonly (ListedGroup & { readonly items: U
   const bytes = decompress(decompress(Buffer.from(file)))
   if (!beginsAsBackup(bytes, FILE)) {
     const why = bytes.length === 0 ? 'is empty' : 'was not written by group.backup() or "mosaik backup"'
-    throw new MosaikError('ERR_INVALID_DATUM', `${FILE} ${why}; give another file`)
+    throw new MosaikError('ERR_INVALID_DATUM', `${FILE} ${why}; pass another file`)
   }
   return parseBackup(bytes, FILE, (manifest, take) => {
     const { collections, groups = [] } = manifest as Manifest

@@ -11,7 +11,8 @@ import type { DiskRoom } from './disk-room.ts'
 /** The pause before a failed save is repeated, ms. It doubles with each failure. */
 const RETRY_MS = { min: 1_000, max: 16_000 }
 const FAILED = 'the snapshot at index %d could not be saved, so the log keeps growing until a later attempt succeeds; check the disk: %s'
-const DISCARDED = "this node rejoins as a new member, because its disk has no room for the group's snapshot beside its outdated data"
+const DISCARDED =
+  "this node rejoins as a new member, because its disk has no free space for the group's snapshot in addition to its outdated data"
 
 /** Chunks to store, with their total size. */
 export type SizedChunks = StoredChunks & { readonly bytes: number }

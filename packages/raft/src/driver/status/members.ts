@@ -72,9 +72,9 @@ const EXCLUSIONS: Readonly<Record<Exclusion, string>> = {
   gone: 'cannot return',
   memory: 'has no disk, and only members on disk vote',
   full: 'has reached its memory limit',
-  room: 'has less room in memory than the voters',
+  room: 'has less space in memory than the voters',
   zone: 'would give its zone a majority',
-  rank: 'ranks below the voters by disk, room, zone and age',
+  rank: 'ranks below the voters by disk, free space, zone and age',
 }
 
 /** Says why a member should vote or not. Its standing follows within moments. */
@@ -84,7 +84,7 @@ function explainChoice({ voters, excluded }: VoterChoice, member: Member): strin
   const presence = voters[place]?.presence
   if (presence === undefined) return undefined
   if (presence !== 'ready' && presence !== 'new') return 'keeps its seat, since no member can replace it'
-  return `ranks number ${place + 1} by disk, room, zone and age`
+  return `ranks number ${place + 1} by disk, free space, zone and age`
 }
 
 function contactWith(s: Readonly<State>, { peerId, incarnation }: Member): Omit<MemberStatus, keyof Member> {

@@ -55,7 +55,7 @@ function missingEntries({ leader, installing, leaderCommit, log }: Readonly<Stat
   return installing === undefined ? leaderCommit - log.lastIndex : Infinity
 }
 
-const REMEDY = 'its link to the leader or its disk carries less than the group writes; give it more bandwidth, or write less'
+const REMEDY = 'its link to the leader or its disk carries less than the group writes; provide more bandwidth, or write less'
 const OUTDATED = `this member needs another snapshot, because the last one was outdated before it had caught up. If that repeats, ${REMEDY}`
 
 function falling(before: number, missing: number, ms: number): string {

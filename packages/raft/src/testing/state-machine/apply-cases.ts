@@ -47,7 +47,7 @@ export const applyCases: readonly StateMachineCase[] = [
       const [one, other] = [history.replica(), history.replica()]
       sameState(history, 0, one, other)
       for (let i = 0; i < history.commands.length; i++) {
-        history.same(i + 1, 'reply', one.apply(i), other.apply(i), 'another machine with the same commands')
+        history.same(i + 1, 'reply', one.apply(i), other.apply(i), 'another state machine with the same commands')
         sameState(history, i + 1, one, other)
       }
     },
@@ -72,7 +72,7 @@ export const applyCases: readonly StateMachineCase[] = [
     run: (history) => {
       const [asked, quiet] = [history.replica(), history.replica()]
       for (let i = 0; i < history.commands.length; i++) {
-        history.same(i + 1, 'reply', quiet.apply(i), asked.apply(i), 'a machine that is queried')
+        history.same(i + 1, 'reply', quiet.apply(i), asked.apply(i), 'a state machine that is queried')
         const first = history.encode('result', asked.query(i), i + 1)
         history.same(i + 1, 'result', history.decode('result', first, i + 1), asked.query(i), 'the repeated query')
         sameState(history, i + 1, quiet, asked)
@@ -80,7 +80,7 @@ export const applyCases: readonly StateMachineCase[] = [
     },
   },
   {
-    name: 'replies and results do not change when the machine continues',
+    name: 'replies and results do not change when the state machine continues',
     run: (history) => {
       const replica = history.replica()
       const kept: { readonly kind: 'reply' | 'result'; readonly at: number; readonly answer: unknown; readonly before: unknown }[] = []
@@ -112,5 +112,5 @@ function playAll(history: History): void {
 
 function sameState(history: History, after: number, one: TestedMachine, other: TestedMachine): void {
   const difference = differenceOf(other.state(after), one.state(after))
-  if (difference !== undefined) history.fail(after, `two machines differ after the same commands: ${difference}`)
+  if (difference !== undefined) history.fail(after, `two state machines differ after the same commands: ${difference}`)
 }

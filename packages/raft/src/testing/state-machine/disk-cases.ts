@@ -15,21 +15,21 @@ export const diskCases: readonly DiskCase[] = [
   {
     name: 'a restart returns to the last checkpoint and its note',
     run: async (rig, at) => {
-      rig.compareAndSave(rig.fresh(), await rig.restart(rig.fresh(at)), 'a machine that restarted without a checkpoint')
+      rig.compareAndSave(rig.fresh(), await rig.restart(rig.fresh(at)), 'a state machine that restarted without a checkpoint')
       const twice = rig.advance(rig.saved(rig.history.below(at)), at).checkpoint()
-      rig.compareAndSave(rig.saved(at), await rig.restart(rig.advance(twice)), 'a restarted machine')
+      rig.compareAndSave(rig.saved(at), await rig.restart(rig.advance(twice)), 'a restarted state machine')
     },
   },
   {
-    name: 'a view stays at its checkpoint, and its items replace the state of another machine',
+    name: 'a view stays at its checkpoint, and its items replace the state of another state machine',
     run: async (rig, at) => {
       const sender = rig.advance(rig.saved(at), (at + rig.history.commands.length) >> 1)
       const [position, opening] = [sender.saved, sender.view()]
       rig.advance(sender).checkpoint()
       const commit = rig.advance(rig.saved(rig.history.below(at))).receive((await opening)(), position)
       const target = commit().checkpoint()
-      rig.compare(rig.saved(at), target, 'a machine that received the view')
-      rig.compareAndSave(rig.saved(at), await rig.restart(target), 'a machine that received the view and restarted')
+      rig.compare(rig.saved(at), target, 'a state machine that received the view')
+      rig.compareAndSave(rig.saved(at), await rig.restart(target), 'a state machine that received the view and restarted')
     },
   },
   {
@@ -50,16 +50,16 @@ export const diskCases: readonly DiskCase[] = [
     run: async (rig, at) => {
       const [sender, target] = [rig.saved(rig.history.commands.length), rig.saved(at)]
       const commit = target.receive((await sender.view())(), sender.saved)
-      rig.compare(rig.saved(at), target, 'a machine whose receiver has not committed')
-      rig.compareAndSave(rig.saved(at), await rig.restart(commit()), 'a machine that restarted after a commit')
+      rig.compare(rig.saved(at), target, 'a state machine whose receiver has not committed')
+      rig.compareAndSave(rig.saved(at), await rig.restart(commit()), 'a state machine that restarted after a commit')
     },
   },
   {
-    name: 'a commit without items gives the initial state, also after an abandoned receiver',
+    name: 'a commit without items produces the initial state, also after an abandoned receiver',
     run: async (rig, at) => {
       const target = rig.advance(rig.saved(at))
       target.receive((await rig.saved(at).view())())
-      rig.compareAndSave(rig.fresh(), target.receive([])(), 'the emptied machine')
+      rig.compareAndSave(rig.fresh(), target.receive([])(), 'the emptied state machine')
     },
   },
   {
@@ -85,7 +85,7 @@ export const diskCases: readonly DiskCase[] = [
         .commit(await backup.load(new AbortController().signal), sender.position)
         .rise()
         .checkpoint()
-      rig.compareAndSave(sender.rise().checkpoint(), target, 'a restored machine')
+      rig.compareAndSave(sender.rise().checkpoint(), target, 'a restored state machine')
     },
   },
 ]

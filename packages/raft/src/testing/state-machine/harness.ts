@@ -204,7 +204,7 @@ function withPrototypes(value: unknown): unknown {
   return { ...value, ...Object.fromEntries(Object.entries(value).map(([key, each]) => [key, withPrototypes(each)])) }
 }
 
-export const PURE = 'the machine uses no clocks, randomness or timers'
+export const PURE = 'the state machine uses no clocks, randomness or timers'
 export const AT_ONCE = 'apply and query return synchronously, and never throw'
 
 /** One machine under test. As in a real group, every value that reaches it has been encoded and decoded. */

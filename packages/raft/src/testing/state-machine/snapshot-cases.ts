@@ -8,7 +8,7 @@ const KEPT = 4
 /** Test cases for snapshots: a member must reach the same state whether it replays the log or installs a snapshot. */
 export const snapshotCases: readonly StateMachineCase[] = [
   {
-    name: 'a snapshot does not change when the machine continues',
+    name: 'a snapshot does not change when the state machine continues',
     run: (history) => {
       const replica = history.replica()
       const kept: { readonly at: number; readonly read: () => SnapshotItem[]; readonly before: readonly SnapshotItem[] }[] = []
@@ -24,15 +24,15 @@ export const snapshotCases: readonly StateMachineCase[] = [
     },
   },
   {
-    name: 'installing a snapshot reproduces the machine that it was taken of',
+    name: 'installing a snapshot reproduces the state machine that it was taken of',
     run: (history) => {
-      for (const at of history.points()) compareInstalled(history, at, history.replica(), 'a fresh machine')
+      for (const at of history.points()) compareInstalled(history, at, history.replica(), 'a fresh state machine')
     },
   },
   {
     name: 'installing replaces everything that was there',
     run: (history) => {
-      for (const at of history.points()) compareInstalled(history, at, history.replica(history.commands.length), 'a used machine')
+      for (const at of history.points()) compareInstalled(history, at, history.replica(history.commands.length), 'a used state machine')
     },
   },
   {
@@ -51,7 +51,7 @@ export const snapshotCases: readonly StateMachineCase[] = [
         other.apply(i)
         const difference = differenceOf(other.state(i + 1), replayed.state(i + 1))
         if (difference !== undefined)
-          history.fail(i + 1, `a machine that installed a snapshot differs from one that applied every command: ${difference}`)
+          history.fail(i + 1, `a state machine that installed a snapshot differs from one that applied every command: ${difference}`)
       }
     },
   },
@@ -68,7 +68,7 @@ function compareInstalled(history: History, at: number, target: TestedMachine, i
   const difference = differenceOf(target.state(at), state)
   if (difference !== undefined)
     history.fail(at, `after a snapshot was installed in ${into}, its state differs from the snapshot: ${difference}`)
-  const where = `a machine that installed the snapshot taken after ${at} commands`
+  const where = `a state machine that installed the snapshot taken after ${at} commands`
   for (let i = at; i < history.commands.length; i++) {
     history.same(i + 1, 'reply', original.apply(i), target.apply(i), where)
     if (history.queries.length > 0) history.same(i + 1, 'result', original.query(i), target.query(i), where)

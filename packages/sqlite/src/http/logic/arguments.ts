@@ -11,9 +11,9 @@ export function missingArgument(text: string, args: GivenStep['args']): Error | 
     if (!takesArguments(sql)) continue
     const slots = parameterSlots(sql, MAX_PARAMETERS)
     if (Array.isArray(args) && args.length < slots.length)
-      return invalid(`the statement has ${slots.length} parameters and ${args.length} arguments; give one for each`)
+      return invalid(`the statement has ${slots.length} parameters and ${args.length} arguments; pass one for each`)
     if (!Array.isArray(args) && slots.some((name) => name === null || name.startsWith('?')))
-      return invalid('the statement has a parameter without a name; give args as a list')
+      return invalid('the statement has a parameter without a name; pass args as a list')
   }
   return undefined
 }

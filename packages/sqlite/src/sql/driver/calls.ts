@@ -32,7 +32,7 @@ export interface SqlGroup {
 type SqlNode = Endpoint | (Pick<Endpoint, 'clock' | 'prng' | 'logger'> & { readonly id: string })
 
 const CUT_TEXT =
-  'an argument has a NUL character, and this runtime reads a text only up to that character; give the value as bytes, or use Node'
+  'an argument has a NUL character, and this runtime reads a text only up to that character; pass the value as bytes, or use Node'
 
 const hasNul = ({ args }: GivenStatement): boolean => Object.values(args).some((value) => typeof value === 'string' && value.includes('\0'))
 
@@ -43,7 +43,7 @@ export const checkedMode = (mode: SqlMode | undefined): SqlMode => check.oneOf('
 
 export function checkedList<Item>(statements: readonly Item[]): Item[] {
   if (Array.isArray(statements)) return [...(statements as Item[])]
-  throw new TypeError(`statements is of the type ${typeof statements}; give a list`)
+  throw new TypeError(`statements is of the type ${typeof statements}; pass a list`)
 }
 
 /** Builds and sends the calls of one client and its transactions. */

@@ -35,7 +35,7 @@ export class SlowStatements {
     const line = sql.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim()
     // A statement's text may quote the application's data, which reports must not.
     this.#logger.warn(
-      'a SQL statement has blocked this replica for %d ms; give it an index, or split its work: %s',
+      'a SQL statement has blocked this replica for %d ms; add an index for it, or split its work: %s',
       Math.round(ms),
       logOnly(line.length > MAX_CHARACTERS ? `${line.slice(0, MAX_CHARACTERS).toWellFormed()}…` : line),
     )

@@ -8,8 +8,8 @@ export type CallKind = 'batch' | 'script' | 'migration'
 type Reason = 'import' | 'virtual-table' | 'libsql' | 'lacks-parent' | 'drops-parent'
 
 export const IMPORT = {
-  client: "To import a database, give its file to openSql's option restore",
-  http: 'To import a database, give its SQLite file to mosaik serve --sql-restore',
+  client: "To import a database, pass its file to openSql's option restore",
+  http: 'To import a database, pass its SQLite file to mosaik serve --sql-restore',
 } as const
 const NO_VIRTUAL_TABLE = 'A dump cannot create a virtual table, such as FTS5'
 /** The advice for each way of calling. `client` covers all kinds of its calls. Without advice of their own, `http` and `cli` get the client's. */

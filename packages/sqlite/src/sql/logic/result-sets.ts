@@ -68,7 +68,7 @@ function valueOfCell(cell: ResultCell, intMode: IntMode): SqlValue {
   if (typeof cell === 'number' && (intMode === 'number' || !Number.isInteger(cell))) return cell
   if (intMode !== 'number') return intMode === 'bigint' ? BigInt(cell) : String(cell)
   throw new RangeError(
-    `the statement has run, but its result ${cell} is too large for a number; give openSql() the option intMode: 'bigint'`,
+    `the statement has run, but its result ${cell} is too large for a number; pass the option intMode: 'bigint' to openSql()`,
   )
 }
 

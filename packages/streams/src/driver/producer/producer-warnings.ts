@@ -74,7 +74,7 @@ export class ProducerWarnings {
   /** A slow consumer is no fault, so this is not a warning. */
   delaysClose(consumer: PeerId, count: number): void {
     this.#logger.info(
-      'the producer of %s is closing, and still has %d items for the consumer on %s; it waits until that consumer has them or has read nothing for %d s, unless close() is given a timeout',
+      'the producer of %s is closing, and still has %d items for the consumer on %s; it waits until that consumer has them or has read nothing for %d s, unless close() is called with a timeout',
       this.#name,
       count,
       consumer,
@@ -95,7 +95,7 @@ export class ProducerWarnings {
     if (this.#hasWarnedOfTypes) return
     this.#hasWarnedOfTypes = true
     this.#logger.warn(
-      '%s cannot read what the producer of %s sends; give both nodes the same definition. Cause: %s',
+      '%s cannot read what the producer of %s sends; use the same definition on both nodes. Cause: %s',
       consumer,
       this.#name,
       logOnly(detail ?? name),

@@ -52,7 +52,7 @@ export class CapacityWaiters {
   /** Sends the call whenever it is its turn, until the queue accepts it. Rejects with `ERR_FULL` at its deadline. */
   async join(call: PendingAdd): Promise<AddReply> {
     const { clock, machine } = this.#replica
-    if (this.#waiters.size >= MAX_WAITING) throw this.#fullError(call, `${MAX_WAITING} calls already wait for room`)
+    if (this.#waiters.size >= MAX_WAITING) throw this.#fullError(call, `${MAX_WAITING} calls already wait for free space`)
     let isLate = false
     const wake = (): void => this.#waiters.get(call)?.()
     const cancel = clock.after(Math.max(0, Math.ceil(call.deadline - clock.monotonic())), () => ((isLate = true), wake()))

@@ -34,7 +34,8 @@ function shedCompletedJobs(replica: MemberCopy<WorkQueueState<unknown, unknown>>
       // Removing more than the excess saves a command for each further completion.
       if (ids.push(job.id) === BATCH || bytes <= spare / 2) break
     }
-    if (!hasWarned) replica.warn('room is short, so completed jobs are removed early; set `retention.bytes` to keep them, or add memory')
+    if (!hasWarned)
+      replica.warn('free space is low, so completed jobs are removed early; set `retention.bytes` to keep them, or add memory')
     isRemoving = hasWarned = true
     replica.execute('removeMany', [ids, 'completed', null, wallTime(replica.clock)]).then(
       () => ((isRemoving = false), review()),
@@ -149,7 +150,7 @@ function reportSkippedTimes(replica: QueueCopy): void {
     const why =
       reason === 'full'
         ? `the queue is at its capacity of ${capacity} jobs; start workers, remove failed jobs, or raise \`capacity\``
-        : 'its previous job has not finished; check that a worker runs, and give the worker a `timeout` if the job hangs'
+        : 'its previous job has not finished; check that a worker runs, and set a `timeout` on the worker if the job hangs'
     replica.warn('a schedule has skipped a time, because %s\nschedule: %j', why, name)
   }
 }
