@@ -20,7 +20,7 @@ import { decodePayload, encodePayload, type Payload } from './shared/payload.ts'
 
 /** The options of `graphqlPubSub`. Except for `name`, they are those of `RedisPubSub`. */
 export interface GraphqlPubSubOptions extends BusOptions {
-  /** Returns the trigger to subscribe to, given the arguments of `subscribe`. `publish` does not call it. */
+  /** Returns the trigger to subscribe to, from the arguments of `subscribe`. `publish` does not call it. */
   triggerTransform?(trigger: string | (string | number)[], options: unknown): string
   /** The second argument of `JSON.parse`. It cannot be combined with `deserializer`. */
   reviver?(key: string, value: unknown): unknown

@@ -15,7 +15,7 @@ import { type CacheOptions, openCache, type StoreMap, type StoreSource, type Sto
 
 export type { CacheOptions }
 
-/** What Keyv asks of a store. Give each Keyv a store of its own, because Keyv sets its `namespace`. */
+/** What Keyv asks of a store. Pass a separate store to each Keyv, because Keyv sets its `namespace`. */
 export interface KeyvStore extends EventEmitter {
   namespace?: string | undefined
   readonly opts: object

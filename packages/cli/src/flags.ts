@@ -21,7 +21,7 @@ export interface ConnectionOptions extends OutputOptions {
   readonly networkId: string | undefined
   /** The node's secret key: 64 hex digits, or any other string to derive the key from. Undefined: a new random key. */
   readonly secret: string | undefined
-  /** Value of `--network-secret`. With `none`, any node that knows the network's name may join. Undefined: the node stays on its machine. */
+  /** Value of `--network-secret`. With `none`, any node that knows the network's name may join. Undefined: the node stays on its host. */
   readonly networkSecretText?: string
   /**
    * Value of `--previous-network-secret`: a second secret that peers may use. The value `none` admits peers that have

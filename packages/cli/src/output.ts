@@ -3,7 +3,7 @@ import { printable, printableJson } from './printable.ts'
 /** Writes a program's output to stdout: text for people or, with `--json`, JSON lines for programs. */
 export interface Output {
   readonly isJson: boolean
-  /** Prints a line of text, unless `--quiet` or `--json` is given. Terminal control characters are replaced with �. */
+  /** Prints a line of text, unless `--quiet` or `--json` is passed. Terminal control characters are replaced with �. */
   say(line: string): void
   /**
    * With `--json`, prints an event as one line: `{"time": …, "event": …, …}`. The time is in ISO 8601, and bigints

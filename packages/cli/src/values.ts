@@ -12,7 +12,7 @@ export interface HostAndPort {
   readonly port: number
 }
 
-/** Parses a flag that may be repeated or given as a comma-separated list. */
+/** Parses a flag that may be repeated or passed as a comma-separated list. */
 export function list(value: string, previous: readonly string[] = []): readonly string[] {
   const parts = value.split(',').map((part) => part.trim())
   return [...previous, ...parts.filter((part) => part !== '')]

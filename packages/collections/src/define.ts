@@ -35,8 +35,8 @@ import type {
  * A type is a Standard Schema (zod, valibot, arktype …) or a custom codec. Without types, any value that can be encoded
  * is accepted. With types:
  * - Writes take a schema's input, and reads return its output.
- * - A write that does not fit the type is refused before it is sent.
- * - If another node writes a value that does not fit this node's schema, the value is kept as it is, with a warning.
+ * - A write that does not match the type is refused before it is sent.
+ * - If another node writes a value that does not match this node's schema, the value is kept as it is, with a warning.
  *
  * All `define…` functions throw `ERR_INVALID_OPTION` for invalid arguments.
  *

@@ -18,7 +18,7 @@ const LONGEST_TIMER_MS = 60 * 60 * 1000
 const MAX_SYNCS = 16
 
 /**
- * Gives a protocol such as streams or groups access to one node's discovery. It is a class so that protocols can extend
+ * Lets a protocol such as streams or groups use one node's discovery. It is a class so that protocols can extend
  * it.
  */
 export class PeerContext {

@@ -5,7 +5,7 @@ import type { BaseNode, NodeOptions } from '@mosaik/runtime'
 import type { Streams, StreamsOptions } from '@mosaik/streams'
 
 /**
- * Options of `createNetwork`, all of which are optional. By default, the node contacts only addresses that you give it,
+ * Options of `createNetwork`, all of which are optional. By default, the node contacts only addresses that you pass to it,
  * peers that other nodes tell it about, and peers that dial it.
  */
 export interface NetworkOptions extends NodeOptions {

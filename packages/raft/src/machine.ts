@@ -17,7 +17,7 @@ export interface ApplyContext {
   readonly rulesVersion?: number
   /**
    * The leader's wall time when it accepted the command, in ms since 1970. It falls only if a leader's clock is over a minute
-   * behind. Absent unless the machine `usesTime`, and while the group could still return to release 0.9.
+   * behind. Absent unless the state machine `usesTime`, and while the group could still return to release 0.9.
    */
   readonly now?: number
   /** 64 random hex digits, which reveal nothing about those of another command. They are present with `now`. */
@@ -56,7 +56,7 @@ export interface Machine<Command, Query, Result, Reply = void> {
    * ```
    */
   readonly name: string
-  /** The machine's version. Another version is another group, which starts empty. To keep the data, raise `rulesVersion`. */
+  /** The state machine's version. Another version is another group, which starts empty. To keep the data, raise `rulesVersion`. */
   readonly version?: number
   /**
    * The newest version of the rules that `apply` implements. Default 0. Raise it with every change that would make old
@@ -66,7 +66,7 @@ export interface Machine<Command, Query, Result, Reply = void> {
   readonly rulesVersion?: number
   /** Whether `apply` needs `context.now` or `context.seed`. Default false. */
   readonly usesTime?: boolean
-  /** Codecs or schemas for the machine's values. Each defaults to CBOR without validation. */
+  /** Codecs or schemas for the state machine's values. Each defaults to CBOR without validation. */
   readonly codecs?: {
     readonly command?: Datum<Command>
     readonly query?: Datum<Query>
@@ -82,7 +82,7 @@ export interface Machine<Command, Query, Result, Reply = void> {
 }
 
 /**
- * A machine whose snapshot is a single value. Encoding that value blocks the event loop, so use this only for small
+ * A state machine whose snapshot is a single value. Encoding that value blocks the event loop, so use this only for small
  * states.
  */
 export interface StateMachine<Command, Query, Result, Reply = void, Snapshot = unknown> extends Machine<Command, Query, Result, Reply> {
@@ -94,7 +94,7 @@ export interface StateMachine<Command, Query, Result, Reply = void, Snapshot = u
 }
 
 /**
- * A machine whose state consists of any number of keyed items. Snapshots are read and installed a few thousand items at
+ * A state machine whose state consists of any number of keyed items. Snapshots are read and installed a few thousand items at
  * a time, so they do not block the event loop. Hold the state in a persistent (immutable) data structure, so that
  * taking a view of it is cheap.
  *
@@ -155,7 +155,7 @@ export interface SnapshotReceiver {
    */
   add(items: readonly SnapshotItem[]): void
   /**
-   * Replaces the machine's state with the added items. If this is never called, the receiver is discarded and the state
+   * Replaces the state machine's state with the added items. If this is never called, the receiver is discarded and the state
    * is unchanged.
    */
   commit(): void

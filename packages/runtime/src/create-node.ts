@@ -23,7 +23,7 @@ import type { AnyNodeOptions, BaseNode, Environment, GroupsSettings, LayerOption
 import { warnIfNoPeers } from './warn-no-peers.ts'
 
 /**
- * Starts a node that has only the given layers. It takes the options of `createNetwork`, and behaves like its result. Resolves as
+ * Starts a node that has only the layers that you pass. It takes the options of `createNetwork`, and behaves like its result. Resolves as
  * soon as the node is listening; it continues to discover peers in the background.
  *
  * ```ts

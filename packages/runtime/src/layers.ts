@@ -8,7 +8,7 @@ import type { Discovery } from '@mosaik/discovery'
 import type { Inspected } from '@mosaik/inspect'
 
 /**
- * The layers of a node, each given by the function that creates it. Pass that function itself, not a wrapper. Every node also has an
+ * The layers of a node, each specified by the function that creates it. Pass that function itself, not a wrapper. Every node also has an
  * endpoint and a discovery.
  */
 export interface Layers {

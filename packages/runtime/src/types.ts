@@ -40,7 +40,7 @@ export interface CloseOnSignalOptions {
 }
 
 /**
- * Options of `createNetwork` and `createNode`, all of which are optional. By default, the node contacts only addresses that you give it,
+ * Options of `createNetwork` and `createNode`, all of which are optional. By default, the node contacts only addresses that you pass to it,
  * peers that other nodes tell it about, and peers that dial it.
  */
 export interface NodeOptions {
@@ -87,7 +87,7 @@ export interface NodeOptions {
   /**
    * Whether the node takes its settings from environment variables. It then reads `MOSAIK_BOOTSTRAP`, `MOSAIK_LISTEN`,
    * `MOSAIK_ANNOUNCE`, `MOSAIK_REPLICAS`, `MOSAIK_DATA_DIR`, `MOSAIK_IN_MEMORY`, `MOSAIK_NETWORK_SECRET` and
-   * `MOSAIK_PREVIOUS_NETWORK_SECRET` from `process.env`, or from the given object. Options in the code take precedence, except
+   * `MOSAIK_PREVIOUS_NETWORK_SECRET` from `process.env`, or from the object that you pass. Options in the code take precedence, except
    * that bootstrap addresses from both are combined.
    *
    * A node that gets its peers this way becomes a replica of a database only with `replicas` or `quorum`, and with either a
@@ -221,7 +221,7 @@ export interface NodeOptions {
   /**
    * The memory that this node's collections may take together, in bytes or as text such as `200MiB`. Beyond the limit of
    * any voter, writes that add data reject with `ERR_FULL`. At least 1 MiB; `Infinity` lifts the limit. Default:
-   * `MOSAIK_MEMORY_LIMIT`, or a quarter of the container's or machine's memory beyond 128 MiB.
+   * `MOSAIK_MEMORY_LIMIT`, or a quarter of the container's or host's memory beyond 128 MiB.
    */
   memoryLimit?: number | string
   /**

@@ -1,5 +1,5 @@
 /**
- * A replicated SQLite database: a state machine whose state is a file in the node's data directory. `openSql` gives it to
+ * A replicated SQLite database: a state machine whose state is a file in the node's data directory. `openSql` provides it to
  * an ORM, and `sqliteMachine` runs your own commands on it.
  *
  * ```ts

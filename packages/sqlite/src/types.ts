@@ -1,7 +1,7 @@
 import type { StatementSync } from 'node:sqlite'
 import type { ApplyContext, Machine } from '@mosaik/raft'
 
-/** The part of `node:sqlite`'s database that a machine may use. It works only until the function that received it returns. */
+/** The part of `node:sqlite`'s database that a state machine may use. It works only until the function that received it returns. */
 export interface SqliteDatabase {
   /**
    * Runs any number of statements without parameters.

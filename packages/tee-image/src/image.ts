@@ -19,7 +19,7 @@ import { type FileEntry, writeCpio } from './wire/cpio.ts'
 export interface ImageOptions extends WaitOptions {
   /**
    * The system on which the program runs. Name a distribution to get its smallest system (shell, kernel, firmware).
-   * Alternatively, give a tar archive of the guest's files as `rootfs`. That archive must include a shell and `mount`.
+   * Alternatively, pass a tar archive of the guest's files as `rootfs`. That archive must include a shell and `mount`.
    */
   base: 'debian' | 'ubuntu' | 'alpine' | { readonly rootfs: string }
   /** The program: a JavaScript file, or an executable for x86-64. */
@@ -38,7 +38,7 @@ export interface ImageOptions extends WaitOptions {
   firmware?: string
   args?: readonly string[]
   env?: Readonly<Record<string, string>>
-  /** Additional files, as a map from the path in the guest to the path on this machine. */
+  /** Additional files, as a map from the path in the guest to the path on this host. */
   files?: Readonly<Record<string, string>>
   /** Kernel modules to load before the program starts. With `rootfs`, the archive must contain them. */
   modules?: readonly string[]

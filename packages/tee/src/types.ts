@@ -80,8 +80,8 @@ export interface CcaMeasurements {
 }
 
 /**
- * Expected values of a guest's measurement registers. Every register that is listed must have the given value. If an
- * array is given, the guest must match one of its elements. `'any'` accepts every guest.
+ * Expected values of a guest's measurement registers. Every register that is listed must have the listed value. If an
+ * array is passed, the guest must match one of its elements. `'any'` accepts every guest.
  */
 export type Criteria<M> = Partial<M> | readonly Partial<M>[] | 'any'
 
@@ -280,7 +280,7 @@ export interface TdxVerdict {
   /** The 64 bytes that the guest asked the hardware to include in the signed quote. */
   readonly reportData: Uint8Array
   readonly status: TcbStatus
-  /** Date that Intel gives for the platform's patch level (TCB level), in ms since the epoch. */
+  /** Date that Intel states for the platform's patch level (TCB level), in ms since the epoch. */
   readonly tcbDate: number
   /** Ids of the Intel security advisories that still affect the platform, sorted. */
   readonly advisories: readonly string[]
@@ -289,7 +289,7 @@ export interface TdxVerdict {
    * the TCB info and the quoting enclave identity. If their revision numbers differ, this is the lower one.
    */
   readonly evaluation: number
-  /** Machine type, 12 hex digits. */
+  /** Host type, 12 hex digits. */
   readonly fmspc: string
   /**
    * Time until which this result is valid, in ms since the epoch. It is the earliest expiry among the certificates,
@@ -455,7 +455,7 @@ export interface CollateralSource {
 
 /**
  * In-memory cache of collateral: the vendor's certificates and lists that are needed to verify evidence. It has one
- * entry per machine type. It fetches missing entries, and refreshes an entry halfway through its validity period.
+ * entry per host type. It fetches missing entries, and refreshes an entry halfway through its validity period.
  */
 export interface CollateralStore extends CollateralLookup, AsyncDisposable {
   /**
@@ -471,7 +471,7 @@ export interface CollateralStore extends CollateralLookup, AsyncDisposable {
    */
   fetch(evidence: Evidence, options?: WaitOptions): Promise<Collateral>
   /**
-   * Returns the store's whole content as one file. Pass it as the `bundle` option of a store on a machine without a
+   * Returns the store's whole content as one file. Pass it as the `bundle` option of a store on a host without a
    * network.
    */
   export(): Uint8Array

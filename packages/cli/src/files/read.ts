@@ -24,7 +24,7 @@ const JSON_NAME = /\.json$/i
  *
  * The file is read as JSON if its name or its first line indicates JSON. Otherwise it is read as a table.
  *
- * Throws `ERR_INVALID_RECORD` if the bytes do not fit the encoding. A regular file then yields no record, and a pipe only those that
+ * Throws `ERR_INVALID_RECORD` if the bytes are not valid in the encoding. A regular file then yields no record, and a pipe only those that
  * have arrived earlier. Throws `ERR_TOO_LARGE` if the file exceeds `maxBytes`. Also throws file system errors and `AbortError`.
  */
 export async function* readRecords(file: string, rules: RecordRules = {}): AsyncGenerator<FileRecord, void, undefined> {

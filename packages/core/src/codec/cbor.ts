@@ -60,7 +60,7 @@ const LIMITS = { depth: 64 }
  * - nesting deeper than 64 levels, and bigints of more than 64 bytes;
  * - malformed bytes.
  *
- * An error from `encode` gives the path: `cannot be sent: value.total is a Promise`.
+ * An error from `encode` states the path: `cannot be sent: value.total is a Promise`.
  *
  * The result of `decode` shares no memory with its input. `encode` returns a plain `Uint8Array` that is never modified
  * afterwards. As with `Buffer.from`, small results of `encode` share blocks of 8 KiB. This has two consequences:

@@ -14,7 +14,7 @@ const OPTIONS = ['key', 'peer', 'issuer', 'audience', 'subject', 'expiresIn', 'e
 
 /**
  * Issues a signed ticket for `peer`. The header is `{ alg, typ: 'JWT' }`. The payload has `sub` (the peer), `iat`
- * (default: now), `exp` (default: an hour later) and any other claims given. A validator with the matching key and no
+ * (default: now), `exp` (default: an hour later) and any other claims passed. A validator with the matching key and no
  * other requirements accepts it.
  *
  * Times have millisecond precision, so a NumericDate may have a fraction (RFC 7519 section 2).

@@ -38,7 +38,7 @@ export interface JwtValidatorOptions {
    */
   id?: string
   /**
-   * Accepted keys, 1 to 64. Give several to rotate keys. A token is checked against all keys for its `alg`; its `kid`
+   * Accepted keys, 1 to 64. Pass several to rotate keys. A token is checked against all keys for its `alg`; its `kid`
    * is ignored.
    */
   keys: readonly JwtKey[]
@@ -52,7 +52,7 @@ export interface JwtValidatorOptions {
    */
   subject?: string
   /**
-   * Claims that the token must contain, with exactly these JSON values. Standard JWT claims may be listed too; give
+   * Claims that the token must contain, with exactly these JSON values. Standard JWT claims may be listed too; write
    * their times in seconds. Default: none.
    */
   claims?: Readonly<Record<string, unknown>>
@@ -84,7 +84,7 @@ export interface JwtIssueOptions {
   issuer?: string
   /** Becomes the `aud` claim. */
   audience?: string
-  /** The `sub` claim. If given, it must equal `peer`, because every validator rejects a ticket for another subject. */
+  /** The `sub` claim. If set, it must equal `peer`, because every validator rejects a ticket for another subject. */
   subject?: string
   /** Lifetime, counted from `issuedAt`. Cannot be combined with `expiresAt`. Default: '60m'. */
   expiresIn?: Duration

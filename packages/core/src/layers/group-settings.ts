@@ -3,7 +3,7 @@ import type { Duration } from '../time/duration.ts'
 
 /**
  * Consensus settings. They are hashed into the group's id, so nodes with different settings end up in different groups.
- * All members must therefore pass exactly the same options: even omitting an option gives a different id than setting
+ * All members must therefore pass exactly the same options: even omitting an option produces a different id than setting
  * it to its default.
  *
  * The exceptions are `forwardTimeout` and `queryTimeout`, which may differ between members.
@@ -42,7 +42,7 @@ export interface ConsensusOptions {
    * observers. Every successful write is then on disk. In return, the group makes no progress while its durable members
    * are unavailable.
    *
-   * This option is part of the group's id. Writing `any` explicitly gives a different id than omitting the option, so
+   * This option is part of the group's id. Writing `any` explicitly produces a different id than omitting the option, so
    * all members must write it the same way.
    */
   voters?: 'any' | 'durable'

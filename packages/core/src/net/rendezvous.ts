@@ -20,7 +20,7 @@ export interface Rendezvous {
   join(table: RendezvousTable): Promise<RendezvousSession>
   /**
    * Calls `found` with a peer's dialable addresses whenever a peer of this network is discovered. Peers may be
-   * discovered on this machine, on the local network or in the Mainline DHT. Returns a function that removes the
+   * discovered on this host, on the local network or in the Mainline DHT. Returns a function that removes the
    * listener.
    */
   onLocalPeer(found: (addresses: readonly string[]) => void): () => void

@@ -5,7 +5,7 @@ const FLOAT_LOW_RANGE = 2 ** 26
 const FLOAT_RANGE = 2 ** 53
 
 /**
- * Creates a deterministic generator: the same seed gives the same numbers on every machine. The algorithm is
+ * Creates a deterministic generator: the same seed produces the same numbers on every host. The algorithm is
  * xoshiro128** (Blackman and Vigna 2018), initialized with the blake3 hash of the seed. Use it for simulations and
  * jitter, never for secrets.
  */

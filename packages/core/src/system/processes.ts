@@ -15,7 +15,7 @@ const START_TIME_FIELD = 19
 
 let known: { readonly processes: LocalProcesses | undefined } | undefined
 
-/** Returns the {@link LocalProcesses} of this machine, or undefined if Linux's `/proc` is not available. */
+/** Returns the {@link LocalProcesses} of this host, or undefined if Linux's `/proc` is not available. */
 export function systemProcesses(): LocalProcesses | undefined {
   known ??= { processes: open() }
   return known.processes

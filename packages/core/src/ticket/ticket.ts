@@ -52,7 +52,7 @@ export interface TicketValidator {
 /** A validator that was created with an `id`. Its policy can change while nodes use it. */
 export interface UpdatableValidator<Options> extends TicketValidator {
   /**
-   * Replaces the given options, each as a whole, and keeps the others. `undefined` restores an option's default.
+   * Replaces the options that you pass, each as a whole, and keeps the others. `undefined` restores an option's default.
    * Everything that uses this validator drops the peers that no longer pass, and tries refused peers again. The change
    * is neither stored nor sent to other processes. Throws `ERR_INVALID_OPTION`, and then changes nothing.
    */

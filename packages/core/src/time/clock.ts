@@ -11,7 +11,7 @@ export interface Clock {
   /** Returns a time in milliseconds that never decreases. Use it for durations and deadlines. */
   monotonic(): number
   /**
-   * Returns a time in milliseconds that also advances while the machine sleeps, and that ignores steps of the wall
+   * Returns a time in milliseconds that also advances while the host sleeps, and that ignores steps of the wall
    * clock. It may be coarse and slow to read. Returns undefined, or is absent, if the system has no such clock.
    */
   uptime?(): number | undefined

@@ -1,6 +1,6 @@
 /**
  * A deterministic simulator for complete nodes, with a simulated network and clock. It runs a minute of partitions and
- * crashes in a few seconds, and the same seed always gives the same run.
+ * crashes in a few seconds, and the same seed always produces the same run.
  *
  * ```ts
  * import { simWorld } from '@mosaik/node/testing'

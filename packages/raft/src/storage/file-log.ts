@@ -27,7 +27,7 @@ import { readRange } from './wal/state.ts'
 const MIB = 2 ** 20
 
 export interface FileLogOptions {
-  /** The file system that holds the directory. Default: this machine's. */
+  /** The file system that holds the directory. Default: this host's. */
   readonly disk?: Disk
   /** Size in bytes at which the log continues in a new segment file. 4 KiB to 256 MiB, default 16 MiB. */
   readonly segmentBytes?: number

@@ -139,7 +139,7 @@ export interface CutTail {
  * - When a write resolves, it is as durable as the store can make it. Properties and reads reflect a write only once it
  *   is that durable.
  * - A call with invalid arguments is rejected and changes nothing.
- * - `memoryLog` and `fileLog` copy the bytes that they are given. `LogWrite.isImmutable` allows a store to skip the
+ * - `memoryLog` and `fileLog` copy the bytes that they receive. `LogWrite.isImmutable` allows a store to skip the
  *   copy.
  *
  * Error codes:

@@ -6,7 +6,7 @@ const MAX_COUNT = 1_000
 
 /**
  * Starts a group on a simulated network, on which a minute of virtual time takes seconds. Each member runs on its own
- * simulated machine. Resolves when the group has settled. Rejects with `ERR_INVALID_OPTION`, or with `ERR_TIMEOUT` if
+ * simulated host. Resolves when the group has settled. Rejects with `ERR_INVALID_OPTION`, or with `ERR_TIMEOUT` if
  * the group does not settle.
  *
  * ```ts

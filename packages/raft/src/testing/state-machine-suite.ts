@@ -30,9 +30,9 @@ const CASE_LIMIT_MS = 60_000
 const MAX_COUNT = 1_000_000
 
 /**
- * Registers the conformance suite for a state machine. The suite applies random commands, and compares machines that
+ * Registers the conformance suite for a state machine. The suite applies random commands, and compares state machines that
  * must agree. A failure names the rule, the command and the seed; pass that seed with `histories: 1` to reproduce it.
- * A machine on disk runs in temporary directories, and is compared by its replies, results and digests.
+ * A state machine on disk runs in temporary directories, and is compared by its replies, results and digests.
  *
  * ```ts
  * import { describe, it } from 'vitest'

@@ -42,7 +42,7 @@ export interface SqlResultSet {
   rowsAffected: number
   /** Undefined unless the statement writes rows. */
   lastInsertRowid: bigint | undefined
-  /** Gives rows as lists, bigints as text, and blobs in Base64. */
+  /** Returns rows as lists, bigints as text, and blobs in Base64. */
   toJSON(): unknown
 }
 

@@ -28,7 +28,7 @@ const DER_SEQUENCE = 0x30
 
 /**
  * Creates a source that fetches collateral from Intel's Provisioning Certification Service, or from a cache of it.
- * Requests contain the machine type, not the machine's identity.
+ * Requests contain the host type, not the host's identity.
  */
 export function intelPcs(options: IntelPcsOptions = {}): CollateralSource {
   checkNames('options', options, ['url', 'rootCrlUrl', 'update', ...SERVICE_OPTIONS])

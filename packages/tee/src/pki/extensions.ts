@@ -5,7 +5,7 @@ import type { DerValue } from './der.ts'
 
 /** The properties of a machine that Intel states in the machine's certificate. */
 export interface SgxMachine {
-  /** Machine type, 12 hex digits. */
+  /** Host type, 12 hex digits. */
   readonly fmspc: string
   /** Id of Intel's Provisioning Certification Enclave (PCE), 4 hex digits. */
   readonly pceId: string

@@ -20,7 +20,7 @@ export interface MockTee {
   /** The mock vendor's keys. Pass them to `createMockTee({ vendor })` in another process to share the same root. */
   readonly vendor: Uint8Array
   /**
-   * Adds this machine to the vendor's revocation list. For SNP it revokes the CA that certifies all machines instead,
+   * Adds this host to the vendor's revocation list. For SNP it revokes the CA that certifies all hosts instead,
    * because AMD's lists do not name single chips.
    */
   revoke(): void

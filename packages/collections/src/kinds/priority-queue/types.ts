@@ -51,7 +51,7 @@ export interface PriorityQueueWriter<P, K, V, PriorityInput = never, KeyInput = 
     value: V | ValueInput,
     options?: CallOptions,
   ): Write<PriorityEntry<P, K, V> | undefined>
-  /** Inserts the entries in order, in one write. Returns the number of entries given. */
+  /** Inserts the entries in order, in one write. Returns the number of entries passed. */
   extend(entries: Iterable<PriorityEntry<P | PriorityInput, K | KeyInput, V | ValueInput>>, options?: CallOptions): Write<number>
   /** Changes a key's priority. Returns whether the key exists. */
   updatePriority(key: K | KeyInput, priority: P | PriorityInput, options?: CallOptions): Write<boolean>

@@ -15,7 +15,7 @@ export class Medium {
   readonly timeline: Timeline
   readonly network: SimNetwork
   readonly trace: RunningTrace
-  /** The killed processes whose machines still run, by address. Such a machine refuses the port until a new process listens there. */
+  /** The killed processes whose hosts still run, by address. Such a host refuses the port until a new process listens there. */
   readonly closedPorts: Map<string, SimHost> = new Map()
   readonly #idleMs: number
 

@@ -1,6 +1,6 @@
 /** The record of a simulation: a hash of all events, and the latest events as text for debugging a failed seed. */
 export interface Trace {
-  /** Hash of all events so far, as 16 hex digits. The same seed and the same program give the same hash. */
+  /** Hash of all events so far, as 16 hex digits. The same seed and the same program produce the same hash. */
   readonly hash: string
   /** Number of events hashed so far. */
   readonly events: number

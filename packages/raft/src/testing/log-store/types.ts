@@ -9,7 +9,7 @@ export interface LogStoreBuilder extends Partial<AsyncDisposable> {
    */
   create(place: string): LogStore
   /**
-   * Stops a store as a machine crash would: unacknowledged writes may be lost. Without this method the crash cases are
+   * Stops a store as a crash of its host would: unacknowledged writes may be lost. Without this method the crash cases are
    * skipped.
    */
   crash?(store: LogStore): void | Promise<void>

@@ -12,10 +12,10 @@ export type SimMachine = AnyMachine
 /** A user's state machine on disk, of any type. */
 export type SimDiskMachine = DiskStateMachine<unknown, unknown, unknown, unknown>
 
-/** A machine that the test helpers accept. */
+/** A state machine that the test helpers accept. */
 export type AnySimMachine = SimMachine | SimDiskMachine
 
-/** The handle of a group that replicates machines of this type. */
+/** The handle of a group that replicates state machines of this type. */
 export type SimHandle<M> =
   M extends Machine<infer Command, infer Query, infer Result, infer Reply> ? Group<Command, Query, Result, Reply> : never
 
@@ -38,7 +38,7 @@ export interface SimPlace {
 export interface SimMemberOptions<M extends AnySimMachine> extends Omit<Partial<JoinOptions>, 'storage'> {
   /** Creates the state machine. Called at each start of each member. */
   readonly machine?: () => M
-  /** Default `memory`, or `durable` for a machine on disk. */
+  /** Default `memory`, or `durable` for a state machine on disk. */
   readonly storage?: SimStorage
   /** Discovery options. By default a member bootstraps from all running members, and announces itself every 2 s. */
   readonly discovery?: DiscoveryOptions
@@ -49,7 +49,7 @@ export interface SimMemberOptions<M extends AnySimMachine> extends Omit<Partial<
 }
 
 /**
- * Options of `simGroup`. `consensus` defaults to `'fast'`, and `latency` to 1 to 5 ms. For a machine on disk, `replicas`
+ * Options of `simGroup`. `consensus` defaults to `'fast'`, and `latency` to 1 to 5 ms. For a state machine on disk, `replicas`
  * defaults to `members`, or to 3 if that is 0.
  */
 export interface SimGroupOptions<M extends AnySimMachine> extends SimWorldOptions, SimMemberOptions<M> {
@@ -88,7 +88,7 @@ export interface SettledOptions {
    * Number of voters that the group must have to count as settled.
    *
    * The default is the number of members that may vote, capped at `maxVoters`. An even result above two is rounded down
-   * to an odd number: 4 such members give 3 voters, but 2 give 2.
+   * to an odd number: 4 such members make 3 voters, but 2 make 2.
    */
   readonly voters?: number
   /** Timeout in virtual time. Default 60 s. */
@@ -97,7 +97,7 @@ export interface SettledOptions {
 
 /**
  * A group that runs in virtual time. Time passes only while one of these methods is awaited, so pass the promises of
- * the group's handles to `run`. The methods may also be called inside `run`. The same seed and program always give the
+ * the group's handles to `run`. The methods may also be called inside `run`. The same seed and program always produce the
  * same execution.
  */
 export interface SimGroup<M extends AnySimMachine> extends AsyncDisposable {
@@ -144,7 +144,7 @@ export interface SimGroup<M extends AnySimMachine> extends AsyncDisposable {
   settled(members?: readonly SimMember<M>[], options?: SettledOptions): Promise<SimMember<M>>
   /**
    * Like `settled`, and then checks that all states have identical bytes. Rejects with the name of a member that
-   * differs. Machines on disk are compared by their digests.
+   * differs. State machines on disk are compared by their digests.
    */
   converged(members?: readonly SimMember<M>[], options?: SettledOptions): Promise<SimMember<M>>
 
@@ -159,7 +159,7 @@ export interface SimGroup<M extends AnySimMachine> extends AsyncDisposable {
    */
   leave(member: SimMember<M>): Promise<void>
   /**
-   * Kills a member as `SIGKILL` would: its machine closes its connections, and its calls never settle. Its disk keeps
+   * Kills a member as `SIGKILL` would: its host closes its connections, and its calls never settle. Its disk keeps
    * everything that it wrote.
    */
   crash(member: SimMember<M>): void

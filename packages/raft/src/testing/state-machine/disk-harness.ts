@@ -39,7 +39,7 @@ export class DiskRig {
     return this.#disk.mount().realDirectory?.(`/${this.#directories++}`, () => {}) as string
   }
 
-  /** Returns a new machine that has applied the first `commands` commands, and has no checkpoint. */
+  /** Returns a new state machine that has applied the first `commands` commands, and has no checkpoint. */
   fresh(commands = 0): OpenMachine {
     return this.advance(this.#open(this.#builder.create()), commands)
   }

@@ -10,35 +10,35 @@ import { sealed } from './sealed.ts'
 /** The `context.now` of a history's first command. */
 const FIRST_TIME = 1_800_000_000_000
 
-/** The command type of a machine. */
+/** The command type of a state machine. */
 export type CommandOf<M> = M extends Machine<infer Command, infer _Query, infer _Result, infer _Reply> ? Command : never
-/** The query type of a machine. */
+/** The query type of a state machine. */
 export type QueryOf<M> = M extends Machine<infer _Command, infer Query, infer _Result, infer _Reply> ? Query : never
 
 /**
- * Creates the machines under test, and their random commands and queries. Each sequence of commands gets a new builder,
+ * Creates the state machines under test, and their random commands and queries. Each sequence of commands gets a new builder,
  * so a builder may remember what it has generated.
  */
 export interface StateMachineBuilder<M extends AnySimMachine> {
-  /** Returns a new machine in its initial state. */
+  /** Returns a new state machine in its initial state. */
   create(): M
   /**
-   * Returns a new machine of the previous release. The suite then checks that both releases can share a group until its
+   * Returns a new state machine of the previous release. The suite then checks that both releases can share a group until its
    * `upgrade()`. Those cases need commands that both know: see `previousCommand`.
    */
   previous?(): AnySimMachine
   /** Returns a random command that the previous release knows. Default: `command`. */
   previousCommand?(prng: Prng): CommandOf<M>
   /**
-   * Returns a random command. Include commands that the machine refuses, and use few keys and values so that commands
+   * Returns a random command. Include commands that the state machine refuses, and use few keys and values so that commands
    * conflict.
    */
   command(prng: Prng): CommandOf<M>
   /** Returns a random query. Without this method, the test cases for queries are skipped. */
   query?(prng: Prng): QueryOf<M>
   /**
-   * Whether the machine reads its `ApplyContext`, such as a command's log index. If true, the suite allows the same
-   * commands to give different results when they are batched differently. That is needed because batching changes a
+   * Whether the state machine reads its `ApplyContext`, such as a command's log index. If true, the suite allows the same
+   * commands to produce different results when they are batched differently. That is needed because batching changes a
    * command's context.
    */
   readonly usesContext?: boolean
@@ -71,7 +71,7 @@ export const CODECS = 'commands, queries, results, replies and states come out o
 /** A machine's codecs, by the kind of value that they encode. */
 export type Codecs = Readonly<Record<'command' | 'query' | 'result' | 'reply' | 'snapshot', Codec<unknown>>>
 
-/** A random sequence of commands and queries, generated from a seed, that can be applied to any number of machines. */
+/** A random sequence of commands and queries, generated from a seed, that can be applied to any number of state machines. */
 export class History {
   readonly rule: string
   readonly seed: number
@@ -123,7 +123,7 @@ export class History {
     return [historyOf(builder.previous.bind(builder) as () => SimMachine), historyOf(() => builder.create())]
   }
 
-  /** Returns a new machine that has applied the first `commands` commands. */
+  /** Returns a new state machine that has applied the first `commands` commands. */
   replica(commands = 0): TestedMachine {
     const replica = new TestedMachine(this)
     for (let i = 0; i < commands; i++) replica.apply(i)
@@ -158,7 +158,7 @@ export class History {
   }
 
   /**
-   * Encodes a value and decodes it again, using the machine's codec for this `kind`. `after` is the number of commands
+   * Encodes a value and decodes it again, using the state machine's codec for this `kind`. `after` is the number of commands
    * applied so far, for error messages.
    */
   through(kind: keyof Codecs, value: unknown, after: number): unknown {
@@ -178,7 +178,7 @@ export class History {
 
   /**
    * Fails the test case unless two replies or results encode to the same bytes. For the error message, `after` is the
-   * number of commands applied so far, and `what` names the machine that returned `found`.
+   * number of commands applied so far, and `what` names the state machine that returned `found`.
    */
   same(after: number, kind: 'reply' | 'result', expected: unknown, found: unknown, what: string): void {
     if (haveSameBytes(this.encode(kind, expected, after), this.encode(kind, found, after))) return
