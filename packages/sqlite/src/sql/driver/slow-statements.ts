@@ -1,6 +1,7 @@
 import type { Clock, Logger } from '@mosaik/core'
 import { logOnly } from '@mosaik/core/internal'
 import type { GuardedConnection } from '../../driver/connection.ts'
+import { withoutLiterals } from '../../logic/sql-text.ts'
 
 const SLOW_MS = 1_000
 const MAX_CHARACTERS = 200
@@ -32,8 +33,10 @@ export class SlowStatements {
   end(sql: string, began: number): void {
     const ms = this.#clock.monotonic() - began
     if (ms <= SLOW_MS) return
-    const line = sql.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim()
-    // A statement's text may quote the application's data, which reports must not.
+    const line = withoutLiterals(sql)
+      .replaceAll(/[\s\p{Cc}]+/gu, ' ')
+      .trim()
+    // Every node can read reports, so they do not show even the names of tables and columns.
     this.#logger.warn(
       'a SQL statement has blocked this replica for %d ms; add an index for it, or split its work: %s',
       Math.round(ms),
