@@ -196,7 +196,7 @@ export const COMMANDS: readonly Command[] = [
     command: 'npx -y pnpm@12 mosaik ui --network-id my-app',
     before: 'npx -y pnpm@12 bootstrap --network-id my-app',
     smaller: [['ui', 'ui --port 0']],
-    prints: /^open http:\/\/127\.0\.0\.1:\d+\/$/m,
+    prints: /^open http:\/\/127\.0\.0\.1:\d+\/#token=\S+$/m,
   },
   { command: 'npx mosaik context save my-app --network-id my-app', elsewhere: 'apps/mosaik/test/pure.test.ts' },
   ...[

@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { gunzipSync } from 'node:zlib'
 import { expect } from 'vitest'
+import { cookieFor } from '../../apps/mosaik/test/ui/login.ts'
 import { TIME_FACTOR } from './time.ts'
 import { root } from './workspace.ts'
 
@@ -46,15 +47,16 @@ export async function operate(program: readonly string[], shown: string, isBacke
     await mosaik('backup', file)
     expect(gunzipSync(readFileSync(file)).toString('latin1')).toContain('tea')
   }
-  const page = await start([...MOSAIK, 'ui', '--port', '0'], ofTool, /(http:\/\/[\d.:]+)/)
-  await readUntil(`${page.found}/api/overview`, shown)
+  const page = await start([...MOSAIK, 'ui', '--port', '0'], ofTool, /(http:\/\/\S+)/)
+  await readOverviewUntil(page.found, shown)
 
   node.child.kill('SIGTERM')
   expect(await once(node.child, 'exit')).toEqual([0, null])
 }
 
-async function readUntil(url: string, text: string): Promise<void> {
-  const response = await fetch(url, { signal: AbortSignal.timeout(30_000 * TIME_FACTOR) })
+async function readOverviewUntil(page: string, text: string): Promise<void> {
+  const url = new URL('api/overview', page).href
+  const response = await fetch(url, { headers: cookieFor(page), signal: AbortSignal.timeout(30_000 * TIME_FACTOR) })
   let received = ''
   for await (const chunk of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
     received += chunk

@@ -2,7 +2,7 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { post, reconnect } from './live.ts'
 
-/** Asks for the token, which the server requires unless it listens on loopback. */
+/** Asks for the token, if the URL had none or `mosaik ui` has restarted. */
 export function LoginForm(): VNode {
   const [problem, setProblem] = useState('')
   const open = async (event: SubmitEvent): Promise<void> => {

@@ -9,6 +9,7 @@ import { promisify } from 'node:util'
 import { createNetwork, defineMap, randomId } from '@mosaik/node'
 import { expect, it } from 'vitest'
 import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { cookieFor } from './ui/login.ts'
 import { LISTEN, processesOf } from './ui/processes.ts'
 
 const MOSAIK = new URL('../src/main.ts', import.meta.url)
@@ -43,7 +44,7 @@ it(
 
     const { url } = await processes.startUi()
     const edit = { group: `${stock.group.id}-${stock.id}`, old: [], put: { key: '"nuts"', value: '2' } }
-    const headers = { 'content-type': 'application/json', origin: new URL(url).origin }
+    const headers = { 'content-type': 'application/json', origin: new URL(url).origin, ...cookieFor(url) }
     const post = async () => (await fetch(new URL('/api/edit', url), { method: 'POST', headers, body: JSON.stringify(edit) })).text()
     await expect.poll(post, { timeout: 10_000 * TIME_FACTOR }).toContain('version')
 

@@ -9,6 +9,7 @@ import { format, inspect as show } from 'node:util'
 import { createNetwork, defineMap, inspect, randomId } from '@mosaik/node'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { cookieFor } from './ui/login.ts'
 
 const [OLD, NEW, WRONG] = ['canary-4f1c9a7e52d8b3e6', 'canary-0b6d2e91c7a4f358', 'canary-93e7a1c05d2f68b4']
 /** The common prefix of the secrets as text, hex, base64 and a list of bytes. */
@@ -49,7 +50,7 @@ it('keeps the secret out of all output', { timeout: 120_000 * TIME_FACTOR }, asy
 
   const page = new URL(await mosaik('ui --port 0').printed(/http:\/\/\S+(?=\s)/))
   expect((await fetch(new URL('api/overview', page))).status).toBe(401)
-  const headers = { cookie: `mosaik-${page.port}=${page.hash.replace('#token=', '')}` }
+  const headers = cookieFor(page)
   const events = (await fetch(new URL('api/overview', page), { headers })).body!.pipeThrough(new TextDecoderStream())
   let overview = ''
   for await (const chunk of events) if ((overview += chunk).includes('"stock"') && overview.endsWith('\n\n')) break

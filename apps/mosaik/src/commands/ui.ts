@@ -1,7 +1,6 @@
 import { Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
 import type { CollectionKind } from '@mosaik/collections/internal'
 import { type Clock, sleep, type Watch } from '@mosaik/core'
-import { secretOfTexts } from '@mosaik/core/internal'
 import { MosaikError } from '@mosaik/node'
 import { startCliNode, waitForPeers, withMonitor } from '../connect.ts'
 import { accessible, withFullName } from '../data/collections/find.ts'
@@ -28,13 +27,10 @@ const UNWATCHED_MS = 10_000
 
 export const ui: ProgramCommand<UiFlags> = {
   name: 'ui',
-  description: 'Serves a live page of the whole network, by default only to this host.',
+  description: 'Serves a live page of the whole network, by default only to this host. Open the URL that it prints, which has a token.',
   flags: [
     new Option('--port <number>', 'port to listen on; 0 for a free one').argParser(wholeNumber(0)).default(8080),
-    new Option(
-      '--host <address>',
-      'address to listen on; beyond loopback, or with a network secret or --setup, the page requires a token, which is printed',
-    ).default('127.0.0.1'),
+    new Option('--host <address>', 'address to listen on').default('127.0.0.1'),
     new Option('--write', 'allow the page to change collections').default(false),
   ],
   async main(run) {
@@ -68,9 +64,8 @@ export const ui: ProgramCommand<UiFlags> = {
     const shown = overviewHandlers(view)
     const done = networkHandlers({ network, networkName: view.network, overview, cache })
     const handlers = { events: { ...shown.events, ...done.events }, values: shown.values, writes: done.writes }
-    const isPrivileged = Boolean(secretOfTexts(options.networkSecretText, options.previousNetworkSecretText)) || client.setup !== undefined
     const { host, port } = options
-    await using server = await serveUi({ host, port, canWrite: options.write, isPrivileged, script: pageScript(), handlers })
+    await using server = await serveUi({ host, port, canWrite: options.write, script: pageScript(), handlers })
     output.event('listening', { url: server.url, canWrite: options.write })
     output.say(`open ${server.url}`)
     if (server.isExposed)

@@ -19,10 +19,10 @@ export interface Incoming {
 
 export interface AccessRules {
   /**
-   * The token that HTTP requests must present. If undefined, no token is needed, but the `Host` header must name a
-   * loopback address.
+   * The token that HTTP requests must present. It also defeats DNS rebinding, because a browser sends its cookie only to the host name
+   * under which the user has logged in.
    */
-  readonly token: string | undefined
+  readonly token: string
   /**
    * Name of the cookie that holds the token. It must differ between servers on one host, because browsers share cookies
    * across ports.
@@ -41,24 +41,17 @@ export interface AccessDenial {
  * `none`. Clients that are not browsers omit the header.
  */
 const OWN: ReadonlySet<string | undefined> = new Set(['same-origin', 'none', undefined])
-/**
- * Matches a `Host` header that names a loopback address. Requiring one defeats DNS rebinding, which needs a host name
- * that the attacker controls. Any port is accepted, because the page may be reached through a tunnel on another port.
- */
-const LOOPBACK_HOST = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d{1,5})?$/
 
 /** Checks a request before it reaches any route. Returns the reason for denying it, or undefined if it is allowed. */
 export function checkAccess({ method, headers, exemption }: Incoming, { token, cookie, canWrite }: AccessRules): AccessDenial | undefined {
   const { origin } = headers
   const host = headers.host?.toLowerCase() ?? ''
-  if (token === undefined && !LOOPBACK_HOST.test(host))
-    return { status: 421, text: `the host ${JSON.stringify(host)} is not a loopback address; open the page at localhost or 127.0.0.1` }
   if (method !== 'GET' && method !== 'HEAD' && method !== 'POST')
     return { status: 405, text: 'the HTTP method is not allowed; use GET, HEAD or POST' }
   if (exemption === 'public') return undefined
   if (!OWN.has(headers['sec-fetch-site'] as string | undefined) || (origin !== undefined && URL.parse(origin)?.host !== host))
     return { status: 403, text: 'requests from other sites are not allowed' }
-  if (token !== undefined && exemption !== 'login' && !matchesSecret(cookieOf(headers, cookie), token))
+  if (exemption !== 'login' && !matchesSecret(cookieOf(headers, cookie), token))
     return { status: 401, text: 'a valid token is required; use the token that mosaik ui has printed' }
   if (method !== 'POST') return undefined
   if (headers['content-type'] !== 'application/json')

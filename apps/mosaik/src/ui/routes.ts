@@ -141,7 +141,6 @@ function withBody(serve: (body: unknown, response: ServerResponse) => Promise<vo
 /** Exchanges the token for a cookie that scripts cannot read and other sites cannot use. */
 function logIn(response: ServerResponse, body: unknown, { token, cookie }: AccessRules): void {
   const given = (body as { readonly token?: unknown } | null)?.token
-  if (token === undefined) return sendJson(response, 200, {})
   if (typeof given !== 'string' || !matchesSecret(given, token))
     return sendJson(response, 401, { message: 'the token is wrong; enter the token that mosaik ui has printed' })
   response.setHeader('set-cookie', `${cookie}=${token}; HttpOnly; SameSite=Strict; Path=/`)

@@ -11,15 +11,13 @@ export interface UiOptions {
   /** Port to listen on; 0 picks a free one. */
   readonly port: number
   readonly canWrite: boolean
-  /** Whether the command has a secret or tickets that other users of this machine may lack. Default false. */
-  readonly isPrivileged?: boolean
   /** Loads the script that runs in the browser. */
   readonly script: () => Promise<string>
   readonly handlers: ApiHandlers
 }
 
 export interface UiServer extends AsyncDisposable {
-  /** URL of the page. It includes the token if one is needed. */
+  /** URL of the page, with the token. */
   readonly url: string
   readonly port: number
   /** Whether other machines can reach the page. */
@@ -33,21 +31,21 @@ const LOOPBACK = /^(?:localhost|127(?:\.\d{1,3}){3}|::1)$/
 const ANYWHERE: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
 
 /**
- * Serves the page. Beyond loopback, or if the command is privileged, it requires a token, which changes with each start.
- * Otherwise every user of this machine may open it. Rejects with `ERR_INVALID_OPTION` if the server cannot listen.
+ * Serves the page. It requires a token, which changes with each start, because other users can reach a port on loopback too, and
+ * the end of a tunnel. Rejects with `ERR_INVALID_OPTION` if the server cannot listen.
  */
-export async function serveUi({ host, port, canWrite, isPrivileged = false, script, handlers }: UiOptions): Promise<UiServer> {
+export async function serveUi({ host, port, canWrite, script, handlers }: UiOptions): Promise<UiServer> {
   const viewers = createWatch(0)
   const server = createServer({ requestTimeout: 10_000, headersTimeout: 10_000 })
   server.maxConnections = MAX_CONNECTIONS
   const bound = await listen(server, host, port)
   const isExposed = !LOOPBACK.test(host)
-  const token = isExposed || isPrivileged ? randomBytes(24).toBase64({ alphabet: 'base64url' }) : undefined
+  const token = randomBytes(24).toBase64({ alphabet: 'base64url' })
   const name = ANYWHERE.has(host) ? systemHostName() : host
   const handle = handlerOf({ rules: { token, cookie: `mosaik-${bound}`, canWrite }, script, handlers, viewers })
   server.on('request', (request, response) => void handle(request, response))
   return {
-    url: `http://${name.includes(':') ? `[${name}]` : name}:${bound}/${token === undefined ? '' : `#token=${token}`}`,
+    url: `http://${name.includes(':') ? `[${name}]` : name}:${bound}/#token=${token}`,
     port: bound,
     isExposed,
     viewers,

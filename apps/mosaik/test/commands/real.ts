@@ -7,6 +7,7 @@ import { expect, vi } from 'vitest'
 import { FAST, opened, type Sample, SAMPLES } from './collections.ts'
 import { Locks } from './coordination.ts'
 import type { Scene } from './scene.ts'
+import { cookieFor } from '../ui/login.ts'
 
 type Case = (scene: Scene, directory: string) => Promise<void>
 
@@ -91,7 +92,9 @@ export const REAL: Readonly<Record<string, Case>> = {
     await node('ann')
     await using ui = background('ui --port 0')
     const { url } = await ui.next()
-    const { body } = await fetch(new URL('api/overview', String(url)))
+    const overview = new URL('api/overview', String(url))
+    expect((await fetch(overview)).status).toBe(401)
+    const { body } = await fetch(overview, { headers: cookieFor(String(url)) })
     let events = ''
     for await (const text of body!.pipeThrough(new TextDecoderStream())) if ((events += text).includes('"name":"ann"')) break
     expect(events).toContain('"name":"ann"')

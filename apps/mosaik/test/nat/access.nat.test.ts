@@ -1,7 +1,4 @@
 import { execFile, spawn } from 'node:child_process'
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -67,24 +64,14 @@ describeInLab('without a network secret', () => {
     expect(JSON.parse(outside)).toMatchObject({ verdict: 'problem', help: expect.stringContaining('listens only on loopback') })
   })
 
-  test(
-    'a command reads an open network on another machine, but opens no port to it; with --setup, its page has a token',
-    LONG,
-    async () => {
-      await using lab = await makeLab({ here: 'public', there: 'public' })
-      await startProgram(lab, 'there', PRICES, JSON.stringify({ secret: false, listen: ['4001'] }))
-      expect((await run(lab, 'here', MOSAIK, `map prices get tea --peers ${THERE}:4001`)).stdout).toBe('7\n')
-      const [started, listening] = await start(lab, 'here', MOSAIK, `ui --port 0 --json --peers ${THERE}:4001`, /"url"/)
-      expect(new Set(JSON.parse(started).addresses.map(isLoopback))).toEqual(new Set([true]))
-      expect(listening).not.toContain('#token=')
-
-      using room = mkdtempDisposableSync(join(tmpdir(), 'mosaik-'))
-      const setup = join(room.path, 'setup.mjs')
-      writeFileSync(setup, 'export const options = () => ({})')
-      const privileged = await start(lab, 'here', MOSAIK, `ui --port 0 --json --peers ${THERE}:4001 --setup ${setup}`, /"url"/)
-      expect(privileged.at(-1)).toContain('#token=')
-    },
-  )
+  test('a command reads an open network on another machine, but opens no port to it, and its page has a token', LONG, async () => {
+    await using lab = await makeLab({ here: 'public', there: 'public' })
+    await startProgram(lab, 'there', PRICES, JSON.stringify({ secret: false, listen: ['4001'] }))
+    expect((await run(lab, 'here', MOSAIK, `map prices get tea --peers ${THERE}:4001`)).stdout).toBe('7\n')
+    const [started, listening] = await start(lab, 'here', MOSAIK, `ui --port 0 --json --peers ${THERE}:4001`, /"url"/)
+    expect(new Set(JSON.parse(started).addresses.map(isLoopback))).toEqual(new Set([true]))
+    expect(listening).toContain('#token=')
+  })
 
   test('the programs refuse to go further, until "none" opens them', LONG, async () => {
     await using lab = await makeLab({ here: 'public', there: 'public' })

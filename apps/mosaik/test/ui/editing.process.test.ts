@@ -21,9 +21,10 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     const program = resources.use(await createNetwork(name, { listen: [LISTEN], replicas: 1, logger: false }))
     db = program.database('shop')
     await db.writer(defineMap('first')).insert('a', 1)
-    url = (await resources.use(processesOf(name, program.local.addresses)).startUi()).url
+    const ui = await resources.use(processesOf(name, program.local.addresses)).startUi()
+    url = new URL('/', ui.url).href
     const browser = resources.use(await launch())
-    page = await openPage(browser, url, (opened) => opened.on('pageerror', (error) => errors.push(error.message)))
+    page = await openPage(browser, ui.url, (opened) => opened.on('pageerror', (error) => errors.push(error.message)))
   })
   afterEach(async () => {
     await page.unrouteAll({ behavior: 'ignoreErrors' })

@@ -9,6 +9,7 @@ import { sendEvents } from '../../src/ui/events.ts'
 import { networkHandlers, overviewHandlers } from '../../src/ui/responses.ts'
 import { type ApiHandlers, handlerOf, type RouteContext, routesOf } from '../../src/ui/routes.ts'
 import { serveUi, type UiServer } from '../../src/ui/server.ts'
+import { cookieFor } from './login.ts'
 
 const written: unknown[] = []
 const handlers: ApiHandlers = {
@@ -32,7 +33,7 @@ interface Reply {
   readonly body: string
 }
 
-async function ask(url: string, method = 'GET', headers: Readonly<Record<string, string>> = {}, body = ''): Promise<Reply> {
+async function send(url: string, method = 'GET', headers: Readonly<Record<string, string>> = {}, body = ''): Promise<Reply> {
   const sent = request(url, { method, headers, agent: false })
   sent.end(body)
   const [response] = await once(sent, 'response')
@@ -45,9 +46,10 @@ describe('on loopback', () => {
   let server: UiServer
   let host: string
   let url: string
+  const ask: typeof send = (to, method, headers, body) => send(to, method, { ...cookieFor(server.url), ...headers }, body)
   beforeAll(async () => {
     server = await serveUi({ host: '127.0.0.1', port: 0, canWrite: true, script, handlers })
-    url = server.url
+    url = new URL('/', server.url).href
     host = new URL(url).host
   })
   afterAll(() => server[Symbol.asyncDispose]())
@@ -63,10 +65,16 @@ describe('on loopback', () => {
   })
 
   it.each([
-    ['under a name of somebody else (DNS rebinding)', 421, { host: 'evil.example' }],
-    ['under a name that begins like loopback', 421, { host: 'localhost.evil.example:9000' }],
-    ['under a name that begins like a loopback address', 421, { host: '127.0.0.1.evil.example' }],
-    ['under a name that ends like loopback', 421, { host: 'evil-localhost' }],
+    ['by another user of this host', {}],
+    ['by a user at the end of a tunnel', { host: 'localhost:9000' }],
+    ['under a name of somebody else (DNS rebinding)', { host: 'evil.example', origin: 'http://evil.example' }],
+  ])('answers nothing that is asked without the token, as %s', async (_, headers) => {
+    expect(await send(`${url}api/secret`, 'GET', headers)).toMatchObject({ status: 401, body: expect.not.stringContaining('the network') })
+    expect((await send(`${url}api/edit`, 'POST', { ...JSON_TYPE, ...headers }, '{}')).status).toBe(401)
+    expect(written).toEqual([])
+  })
+
+  it.each([
     ['through a tunnel for a page at another port', 403, { host: 'localhost:9000', origin: 'http://localhost:3000' }],
     ['for another site', 403, { 'sec-fetch-site': 'cross-site' }],
     ['for another port of this site', 403, { 'sec-fetch-site': 'same-site' }],
@@ -80,7 +88,7 @@ describe('on loopback', () => {
     expect(written).toEqual([])
   })
 
-  it('answers its own page, and programs of this machine', async () => {
+  it('answers its own page, and programs that have the token', async () => {
     const own = { 'sec-fetch-site': 'same-origin', origin: `http://${host}` }
     expect(await ask(`${url}api/secret`, 'GET', own)).toMatchObject({ status: 200, body: '{"of":"the network"}' })
     expect((await ask(`${url}api/secret`, 'GET', { host: host.replace('127.0.0.1', 'localhost') })).status).toBe(200)
@@ -134,29 +142,31 @@ describe('on loopback', () => {
   })
 })
 
+const LOGGED_IN = { cookie: 'mosaik-1=sesame' }
+
 function deskOf(parts: Partial<RouteContext['rules']>, viewers = 0): RouteContext {
-  return { rules: { token: undefined, cookie: 'mosaik-1', canWrite: false, ...parts }, script, handlers, viewers: createWatch(viewers) }
+  return { rules: { token: 'sesame', cookie: 'mosaik-1', canWrite: false, ...parts }, script, handlers, viewers: createWatch(viewers) }
 }
 
-/** Runs a loopback server with the given access rules, including those that otherwise apply only to other addresses. */
-async function withRules(parts: Partial<RouteContext['rules']>, use: (url: string) => Promise<void>, viewers = 0): Promise<void> {
-  const handle = handlerOf(deskOf(parts, viewers))
+/** Runs a read-only server on loopback. */
+async function withServer(use: (url: string) => Promise<void>, viewers = 0): Promise<void> {
+  const handle = handlerOf(deskOf({}, viewers))
   const server = createServer((asked, response) => void handle(asked, response)).listen(0, '127.0.0.1')
   await once(server, 'listening')
   await use(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`)
   server.close()
 }
 
-describe('elsewhere', () => {
+describe('the login', () => {
   it('shows nothing of the network without the token, and exchanges the token for a cookie', () =>
-    withRules({ token: 'sesame' }, async (url) => {
-      expect((await ask(url)).status).toBe(200)
-      expect(await ask(`${url}api/secret`)).toMatchObject({ status: 401, body: expect.not.stringContaining('sesame') })
-      expect((await ask(`${url}api/secret`, 'GET', { cookie: 'mosaik-1=sesam' })).status).toBe(401)
-      expect((await ask(`${url}api/session`, 'POST', JSON_TYPE, '{"token":"sesam"}')).status).toBe(401)
-      const opened = await ask(`${url}api/session`, 'POST', JSON_TYPE, '{"token":"sesame"}')
+    withServer(async (url) => {
+      expect((await send(url)).status).toBe(200)
+      expect(await send(`${url}api/secret`)).toMatchObject({ status: 401, body: expect.not.stringContaining('sesame') })
+      expect((await send(`${url}api/secret`, 'GET', { cookie: 'mosaik-1=sesam' })).status).toBe(401)
+      expect((await send(`${url}api/session`, 'POST', JSON_TYPE, '{"token":"sesam"}')).status).toBe(401)
+      const opened = await send(`${url}api/session`, 'POST', JSON_TYPE, '{"token":"sesame"}')
       expect(opened.headers['set-cookie']).toEqual(['mosaik-1=sesame; HttpOnly; SameSite=Strict; Path=/'])
-      expect((await ask(`${url}api/secret`, 'GET', { cookie: 'other=1; mosaik-1=sesame' })).status).toBe(200)
+      expect((await send(`${url}api/secret`, 'GET', { cookie: 'other=1; mosaik-1=sesame' })).status).toBe(200)
     }))
 })
 
@@ -179,8 +189,8 @@ describe('every method, on every route and on paths without a route,', () => {
   const PUBLIC = ['GET /', 'HEAD /', 'GET /page.js', 'HEAD /page.js']
 
   /** Returns the requests that were not refused with `status`, or with 405 for a method that the server does not have. */
-  async function allowed(rules: Partial<RouteContext['rules']>, headers: IncomingHttpHeaders, status: number): Promise<string[]> {
-    const handle = handlerOf({ ...deskOf({ canWrite: true, ...rules }), handlers: all })
+  async function allowed(headers: IncomingHttpHeaders, status: number): Promise<string[]> {
+    const handle = handlerOf({ ...deskOf({ canWrite: true }), handlers: all })
     const passed: string[] = []
     for (const method of METHODS) {
       for (const url of paths) {
@@ -208,28 +218,31 @@ describe('every method, on every route and on paths without a route,', () => {
         'POST /api/session',
       ]),
     )
-    expect(await allowed({ token: 'sesame' }, {}, 401)).toEqual(PUBLIC.toSorted())
-    expect(await allowed({ token: 'sesame' }, { cookie: 'mosaik-1=' }, 401)).toEqual(PUBLIC.toSorted())
+    expect(await allowed({}, 401)).toEqual(PUBLIC.toSorted())
+    expect(await allowed({ cookie: 'mosaik-1=' }, 401)).toEqual(PUBLIC.toSorted())
   })
 
   it('is refused for another site, except for the page and its script', async () => {
-    expect(await allowed({}, { 'sec-fetch-site': 'cross-site' }, 403)).toEqual(PUBLIC.toSorted())
-    expect(await allowed({ token: 'sesame' }, { cookie: 'mosaik-1=sesame', origin: 'http://evil.example' }, 403)).toEqual(PUBLIC.toSorted())
+    expect(await allowed({ ...LOGGED_IN, 'sec-fetch-site': 'cross-site' }, 403)).toEqual(PUBLIC.toSorted())
+    expect(await allowed({ cookie: 'mosaik-1=sesame', origin: 'http://evil.example' }, 403)).toEqual(PUBLIC.toSorted())
   })
 
-  it('is refused under a foreign host name', async () => {
-    expect(await allowed({}, { host: 'evil.example' }, 421)).toEqual([])
+  it('is refused under a foreign host name, to which a browser sends no cookie, except for the page and its script', async () => {
+    expect(await allowed({ host: 'evil.example' }, 401)).toEqual(PUBLIC.toSorted())
   })
 })
 
 it('writes nothing without --write', () =>
-  withRules({}, async (url) => {
-    expect(await ask(`${url}api/edit`, 'POST', JSON_TYPE, '{}')).toMatchObject({ status: 403, body: expect.stringContaining('--write') })
+  withServer(async (url) => {
+    expect(await send(`${url}api/edit`, 'POST', { ...JSON_TYPE, ...LOGGED_IN }, '{}')).toMatchObject({
+      status: 403,
+      body: expect.stringContaining('--write'),
+    })
     expect(written).toEqual([])
   }))
 
 it('refuses more windows than it has room for', () =>
-  withRules({}, async (url) => expect((await ask(`${url}api/numbers`)).status).toBe(503), 100))
+  withServer(async (url) => expect((await send(`${url}api/numbers`, 'GET', LOGGED_IN)).status).toBe(503), 100))
 
 it('asks for the next event only when a browser has room for it', async () => {
   let isFull = true
