@@ -30,7 +30,7 @@ async function startShop() {
     return await typed(words, { me, network: 'shop' })
   }
   const hasCounts = (counts) => vi.waitFor(async () => expect(await queue.fetchCounts()).toMatchObject(counts), PATIENCE)
-  return { sql, mails, queue, mosaik, hasCounts, path: join(directory, 'backup') }
+  return { replica, pod, sql, mails, queue, mosaik, hasCounts, path: join(directory, 'backup') }
 }
 
 it.each([
@@ -57,12 +57,16 @@ it.each([
   expect(await effects()).toEqual(expected)
 })
 
-it('leaves a job removed after a restore of SQL alone', async () => {
-  const { sql, mails, queue, mosaik, hasCounts, path } = await startShop()
+it.each([
+  ['SQL alone', []],
+  ['SQL and another queue of that name', ['--only=other']],
+])('leaves a job removed after a restore of %s', async (_, flags) => {
+  const { replica, sql, mails, queue, mosaik, hasCounts, path } = await startShop()
+  await replica.database('other').writer(defineWorkQueue('mails')).add(0)
   const column = async (query) => (await sql.execute(query)).rows.map((row) => row[0])
   await sql.batch([mails.toAdd(1), mails.toAdd(2)])
   await hasCounts({ waiting: 2 })
-  await mosaik('backup', path, KEY, '--only=sql')
+  await mosaik('backup', path, KEY, '--only=sql', ...flags)
   await queue.remove((await column("SELECT 'sql:' || seq || ':' || token FROM mosaik_jobs ORDER BY seq"))[0])
   const states = () => column('SELECT state FROM mosaik_jobs ORDER BY seq')
   await vi.waitFor(async () => expect(await states()).toEqual(['dropped', 'open']), PATIENCE)
@@ -71,6 +75,25 @@ it('leaves a job removed after a restore of SQL alone', async () => {
   await vi.waitFor(async () => expect(await states()).toEqual(['dropped', 'open']), PATIENCE)
   expect(await queue.fetchCounts()).toMatchObject({ waiting: 1 })
   await mosaik('backup', path, KEY) // which checks the sums of the restored file
+})
+
+it('undoes the removal of a job whose row the saved queue had not received', async () => {
+  const { pod, sql, mails, queue, mosaik, hasCounts, path } = await startShop()
+  await sql.batch([mails.toAdd(1)])
+  await hasCounts({ waiting: 1 })
+  await mails.close()
+  await sql.execute("INSERT INTO mosaik_jobs (queue, data) VALUES ('mails', '2')")
+  await mosaik('backup', path, KEY)
+  await openOutbox(sql, pod.database('shop'), defineWorkQueue('mails'))
+  await hasCounts({ waiting: 2 })
+  const column = async (name) => (await sql.execute(`SELECT ${name} FROM mosaik_jobs ORDER BY seq`)).rows.map((row) => row[0])
+  for (const id of await column("'sql:' || seq || ':' || token")) await queue.remove(id)
+  const states = () => column('state')
+  await vi.waitFor(async () => expect(await states()).toEqual(['dropped', 'dropped']), PATIENCE)
+
+  await mosaik('restore', path, '--replace', KEY)
+  await hasCounts({ waiting: 2 })
+  expect(await states()).toEqual(['open', 'open'])
 })
 
 it("lets doctor show a client's rejected rows", async () => {

@@ -172,11 +172,11 @@ async function extract({ options, output, signal }: Run<RestoreFlags>, selected:
     throw invalidOption(`${inputName(options.file)} is a SQLite database already, and a copy would lack its -wal file; leave out --extract`)
   if (to === '-' && (output.isJson || process.stdout.isTTY))
     throw invalidOption('--extract - writes binary data to the standard output; redirect it to a file or pipe, and leave out --json')
-  if (isSameFile(options.file, to)) throw invalidOption(`--extract would replace the backup ${sanitize(to)}; give another file`)
+  if (isSameFile(options.file, to)) throw invalidOption(`--extract would replace the backup ${sanitize(to)}; pass another file`)
   if (others.length > 0 || (file !== undefined && isFiltered && collections.length + groups.length > 0)) {
     const titles = files.flatMap(({ saved }) => (saved === undefined ? [] : `${collectionTitle(saved)} (${saved.group.slice(0, 10)})`))
     const rest = collections.length + groups.length > 0 ? ', or --exclude each of them to write the rest' : ''
-    throw invalidOption(`--extract writes a state on disk to a file of its own; give --only just one of ${titles.join(', ')}${rest}`)
+    throw invalidOption(`--extract writes a state on disk to a file of its own; pass --only just one of ${titles.join(', ')}${rest}`)
   }
   if (file === undefined && (!isFiltered || collections.length + groups.length === 0))
     throw new MosaikError(
@@ -272,7 +272,6 @@ async function write(run: Run<RestoreFlags>, selected: Selected, files: readonly
     exclude: options.exclude,
     groupSecrets: options.groupSecret,
     savedGroups: selected.savedGroups,
-    withQueues: collections.some(({ kind }) => kind === 'work-queue'),
     onReplaced: (group, bytes) => {
       replaced.push(sqlTitle(group))
       progress.note(`${sqlTitle(group)}: ${formatBytes(bytes)}, replaced`)
@@ -310,10 +309,8 @@ function reports(
   progress: Progress,
 ): Pick<RestoreOptions, 'onAge' | 'onOthers' | 'onRestored'> {
   const { options, output, logger } = run
-  let age = 0
   return {
     onAge: (ms) => {
-      age = ms
       const override = options.age === undefined ? ' (--age overrides that)' : ''
       if (selected.createdAt !== undefined) progress.note(`the backup's age is ${formatDuration(ms)}${override}`)
     },
@@ -322,7 +319,7 @@ function reports(
       const which = `${plural(names.length, 'other collection')}, such as ${sanitize(names.slice(0, 5).join(', '))}`
       logger.warn('the database also has %s, which the restore leaves unchanged; clear those that must match the backup', which)
     },
-    onRestored: (each, { written, removed, differing, hasOtherOptions }, expired) => {
+    onRestored: (each, { written, removed, differing, hasOtherOptions }, expired, age) => {
       const leftOut = expired === 0 ? '' : `, ${formatCount(expired)} expired`
       progress.finish(each, `${formatCount(written)} written, ${formatCount(removed)} removed${leftOut}`)
       output.value({ ...factsOf(each), written, removed, differing, expired, age })

@@ -151,7 +151,7 @@ it('continues an interrupted restore, never hides an entry that stays, and repor
     pages.group.position.until(() => (wasHidden ||= !pages.has('a'))).catch(() => {})
 
     await expect(restore(backup, { replace: false })).rejects.toThrow(
-      'the collection already has 1 entry; give --replace to write 3 and remove 0',
+      'the collection already has 1 entry; pass --replace to write 3 and remove 0',
     )
     const stop = new AbortController()
     await expect(restore(backup, { signal: stop.signal, onProgress: () => stop.abort() })).rejects.toMatchObject({

@@ -84,7 +84,7 @@ it('moves a backup of release 0.5.1 into a database that has nothing open, and b
     const list = db.writer(defineVec('mails'))
     await list.pushBack(1)
     await list.close()
-    await expect(restore(file)).rejects.toThrow('give --database')
+    await expect(restore(file)).rejects.toThrow('pass --database')
     await expect(restore(file, { database: 'shop' })).rejects.toThrow('with the kind vec')
     await db.drop('mails')
     await restore(file, { database: 'shop', replace: false })

@@ -93,7 +93,7 @@ it('saves collections and SQLite in one file, and restores both into the running
   await expect(mosaik(['restore', file, '--replace', '--group-secret', 'other'])).rejects.toThrow(
     'no running database of openSql called "sql"',
   )
-  await expect(mosaik(['restore', file, ...KEY])).rejects.toThrow(/nothing was changed.*has tables; give --replace/)
+  await expect(mosaik(['restore', file, ...KEY])).rejects.toThrow(/nothing was changed.*has tables; pass --replace/)
   expect([await orders(), await prices.fetch('hat')]).toEqual([[], undefined])
   const [first] = await mosaik(['restore', file, '--replace', ...KEY])
   expect(first).toMatchObject({ name: 'sql', group: sql.group.id })
@@ -165,7 +165,7 @@ it('needs the key of each group of one name, or its id in --exclude', async () =
   const all = [...KEY, '--group-secret', 'tenant']
   expect(await mosaik(['backup', path('both.gz'), '--only', 'sql', ...all])).toHaveLength(2)
   expect(await mosaik(['restore', path('both.gz'), '--replace', ...all])).toHaveLength(2)
-  await expect(mosaik(['restore', path('shop.db'), '--replace', ...all])).rejects.toThrow('the keys fit 2 running databases')
+  await expect(mosaik(['restore', path('shop.db'), '--replace', ...all])).rejects.toThrow('the keys open 2 running databases')
 })
 
 it('lacks a group that only a client has open', async () => {
@@ -184,7 +184,7 @@ it('fails for a key that fits no group, unless it may be that of a group that is
   const spare = [...command, '--group-secret', 'hush']
   for (const filter of [[], ['--exclude', 'ledger'], ['--only', 'ledger']]) {
     const { message } = await mosaik([...spare, ...filter]).catch((error) => error)
-    expect(message).toContain('key 4 of --group-secret: it fits no running group')
+    expect(message).toContain('key 4 of --group-secret: it belongs to no running group')
     expect(message).not.toContain('hush')
   }
   expect(readFileSync(path('shop.gz'))).toEqual(good)
@@ -342,7 +342,7 @@ it("loads a sqliteMachine's file into openSql only if --only names the target", 
   await damage()
   await mosaik(['restore', path('sql.db'), '--replace', ...KEY])
   const command = ['restore', path('notes.db'), '--replace', ...KEY]
-  await expect(mosaik(command)).rejects.toThrow(/nothing was changed.*from a sqliteMachine.*give --only sql/)
+  await expect(mosaik(command)).rejects.toThrow(/nothing was changed.*from a sqliteMachine.*pass --only sql/)
   await expect(mosaik([...command, '--only', 'notes'])).rejects.toThrow('nothing was changed')
   expect(await orders()).toEqual(['hat'])
   await mosaik([...command, '--only', 'sql'])

@@ -53,7 +53,7 @@ it('mosaik backup saves the groups whose keys it is given, and new groups start 
   await expect(mosaik(['backup', file])).rejects.toThrow(/^(?=[^]*east: the group has a key)(?=[^]*west: the group has a key)/)
   await expect(mosaik(['backup', file, '--exclude', 'east'])).rejects.toThrow(/1 could not be saved.*\n {2}group west: /)
   expect(await mosaik(['backup', file, '--exclude', 'east', '--exclude', 'west'])).toMatchObject([{ name: 'orders' }])
-  await expect(mosaik(['backup', file, '--only', 'west'])).rejects.toThrow('give --group-secret')
+  await expect(mosaik(['backup', file, '--only', 'west'])).rejects.toThrow('pass --group-secret')
   await expect(mosaik(['backup', file, '--group-secret', 'e'])).rejects.toThrow(/^(?=[^]*east: .*--setup)(?=[^]*west: .*another key)/)
   expect(await mosaik(['backup', file, '--group-secret', 'w', '--group-secret', 'e', ...SETUP])).toHaveLength(3)
 

@@ -70,7 +70,7 @@ export const REAL: Readonly<Record<string, Case>> = {
     const file = join(directory, 'shop.gz')
     await mosaik(['backup', file])
     await mosaik('map it set other 1')
-    await expect(mosaik(['restore', file])).rejects.toThrow('give --replace to write 0 and remove 1')
+    await expect(mosaik(['restore', file])).rejects.toThrow('pass --replace to write 0 and remove 1')
     expect(await mosaik(['restore', file, '--replace'])).toMatchObject([{ name: 'it', written: 0, removed: 1, differing: 0 }])
     expect(content()).toEqual([['k', 'v']])
 

@@ -134,7 +134,7 @@ it('warns of a key that fits no group, and refuses a wrong one unless its group 
     async (shop) => {
       const first = await shop.follow()
       await first.saved()
-      expect(first.warnings).toEqual([expect.stringContaining('fits no running group')])
+      expect(first.warnings).toEqual([expect.stringContaining('belongs to no running group')])
       const join = () => shop.pods[0].network.groups.join({ key: groupKey(KEY), machine: createLedger() })
       const ledger = join()
       await ledger.execute(1)

@@ -276,6 +276,8 @@ export class JobTable {
     await this.#changeAll(MARK_RESTORED, "state = 'open' AND seq <= ?3 AND since > ?4", args)
     const isCertain = withSql ? 'seq > ?3 OR error IS NULL' : 'seq > ?3'
     await this.#changeAll(ACTIONS.open, `state = 'restored' AND (${isCertain})`, [seq])
+    // The restore of SQL has marked the rows whose jobs were removed after the backup. That of the queue undoes those removals.
+    if (withSql) await this.#changeAll(ACTIONS.open, "state = 'dropped' AND error IS NOT NULL")
     return row
   }
 

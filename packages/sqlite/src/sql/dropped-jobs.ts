@@ -1,6 +1,8 @@
 /**
  * Keeps the removed jobs of an outbox removed when SQL is restored without its queue. The outbox adds the job of each restored row again
  * if the queue lacks it, and only the database that is being replaced knows whether that job has finished or was removed.
+ *
+ * The rows get an `error` as a mark. If their queue is restored too, its outbox learns of that, and opens the marked rows again.
  */
 import { abortable, reasonOfError } from '@mosaik/core/internal'
 import { sqlite } from '../driver/runtime.ts'
@@ -11,7 +13,8 @@ import type { SqlClient } from './types.ts'
 const PAGE_ROWS = 10_000
 const DROPPED = `SELECT CAST(seq AS REAL), token, CAST(since AS REAL) FROM mosaik_jobs
   WHERE seq > ? AND state = 'dropped' ORDER BY seq LIMIT ${PAGE_ROWS}`
-const DROP = "UPDATE mosaik_jobs SET state = 'dropped', since = ? WHERE seq = ? AND token = ? AND state = 'restored'"
+const DROP = `UPDATE mosaik_jobs SET state = 'dropped', since = ?, error = 'its job was removed after the backup'
+  WHERE seq = ? AND token = ? AND state = 'restored'`
 
 type DroppedRow = readonly [seq: number, token: string, since: number]
 

@@ -15,26 +15,26 @@ export class BackupAge {
   readonly #clock: Clock
   readonly #since: number
   readonly #given: number | undefined
-  /** Time by which the slowest member's clock is behind this one, ms. */
-  readonly #behind: number
+  readonly #nodes: Overview['nodes']
 
-  /** A clock that is ahead would expire valid entries, so the slowest one counts: this one, or that of a member of `groups`. */
-  constructor(clock: Clock, { nodes }: Overview, groups: ReadonlySet<GroupId>, { createdAt, age }: AgeOptions) {
-    const members = nodes.filter(({ report }) => report?.groups.some(({ id }) => groups.has(id)))
+  constructor(clock: Clock, { nodes }: Overview, { createdAt, age }: AgeOptions) {
     this.#clock = clock
     this.#since = createdAt === undefined ? clock.now() : Date.parse(createdAt)
     this.#given = age ?? (createdAt === undefined ? 0 : undefined)
-    this.#behind = Math.max(0, ...members.map(({ drift = 0 }) => -drift))
+    this.#nodes = nodes
   }
 
-  get ms(): number {
-    return Math.round(this.#given ?? Math.max(0, this.#clock.now() - this.#behind - this.#since))
+  /** Returns the age in ms. A clock that is ahead would expire valid entries, so the slowest one counts: this one, or that of a member of `groups`. */
+  in(...groups: readonly GroupId[]): number {
+    const members = this.#nodes.filter(({ report }) => report?.groups.some(({ id }) => groups.includes(id)))
+    const behind = Math.max(0, ...members.map(({ drift = 0 }) => -drift))
+    return Math.round(this.#given ?? Math.max(0, this.#clock.now() - behind - this.#since))
   }
 
-  /** Returns a saved collection as it would be by now. */
-  applyTo(saved: SavedCollection): SavedCollection {
+  /** Returns a saved collection as it would be by now in the group `target`. The clocks of other groups have no say. */
+  applyTo(saved: SavedCollection, target: GroupId): SavedCollection {
     const { kind, extra } = saved
-    const later = extra && formatOf(kind)?.afterDowntime?.({ ...saved, extra }, { since: this.#since, ms: this.ms })
+    const later = extra && formatOf(kind)?.afterDowntime?.({ ...saved, extra }, { since: this.#since, ms: this.in(target) })
     if (later === undefined) return saved
     return { ...saved, ...later, entries: unpackItems(later.items).reduce((count) => count + 1, 0) }
   }

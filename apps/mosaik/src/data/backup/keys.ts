@@ -19,11 +19,12 @@ export interface KnownGroups {
 
 type KeyTrial = { readonly secret: string } | 'refused' | 'unknown'
 
-const NO_GROUP = 'it fits no running group, so the members of its group may all be down; start them, or do not pass that key'
+const NO_GROUP = 'it belongs to no running group, so the members of its group may all be down; start them, or do not pass that key'
 const NO_NAMESAKE = `${NO_GROUP}. If its group has none of the names in --only, pass --only the ids of the groups instead`
 const EXCUSED =
-  'that key fits no running group, and is taken for that of a group which is excluded or does not respond; if it is not, its group is down'
-const NO_COLLECTION = 'it fits no running database or collection, whose members may all be down; start them, or do not pass that secret'
+  'that key belongs to no running group, and is taken for that of a group which is excluded or does not respond; if it is not, its group is down'
+const NO_COLLECTION =
+  'it belongs to no running database or collection, whose members may all be down; start them, or do not pass that secret'
 
 /** Returns a failure for each key that fits no group, unless it may be the key of a group that the filter leaves out. */
 export async function spareKeys(client: NetworkClient, { own, others }: KnownGroups, options: GroupOptions): Promise<Failure[]> {

@@ -31,7 +31,7 @@ export class OutboxRestores implements AsyncDisposable {
   readonly #pauses = new AsyncDisposableStack()
   readonly #rewinds: (() => Promise<void>)[] = []
 
-  constructor(selected: readonly SavedCollection[], { inFile = selected, withSql = false }: OutboxOptions) {
+  constructor({ inFile = [], withSql = false }: OutboxOptions) {
     this.#cursorMaps = inFile.filter(isOutboxCursors)
     this.#withSql = withSql
   }

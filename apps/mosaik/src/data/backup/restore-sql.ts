@@ -16,7 +16,7 @@ import { type CollectionFilter, collectionTitle, matches, passes, refreshGroups 
 
 /** A member keeps the staged parts, and the file that it makes of them, beside its present database. */
 const ROOM_PER_BYTE = 2
-const GIVE_KEY = 'give --group-secret the text that its members pass to groupKey()'
+const PASS_KEY = 'pass --group-secret the text that its members pass to groupKey()'
 const WITH_SETUP = 'with --setup if they require tickets'
 export const OWN_MACHINE_STEPS = 'stop all its members, and start them with a new key and restore: { from: path } in groups.join()'
 
@@ -39,8 +39,6 @@ export interface SqlRestoreOptions extends CollectionFilter {
   /** The ids of all groups of the file, selected or not. */
   readonly savedGroups: ReadonlySet<GroupId>
   readonly replace: boolean
-  /** Whether the restore also replaces a WorkQueue, and thereby undoes the removal of its jobs. */
-  readonly withQueues: boolean
   readonly signal: AbortSignal
   readonly onProgress: (title: string, done: number, total: number) => void
   readonly onReplaced: (group: GroupState, bytes: number) => void
@@ -64,7 +62,7 @@ export function sqlTitle({ name, id }: GroupState): string {
 
 export function assertHasKey(groupSecrets: readonly string[]): void {
   if (groupSecrets.length === 0)
-    throw refused(`restoring SQLite needs the key of the running database; ${GIVE_KEY}, or skip it with --exclude`)
+    throw refused(`restoring SQLite needs the key of the running database; ${PASS_KEY}, or skip it with --exclude`)
 }
 
 /** The restore of all selected SQLite files. Disposing of it discards what was staged and has replaced nothing. */
@@ -95,7 +93,7 @@ export class SqlRestores implements AsyncDisposable {
         throw refused(`two databases of the file would go into the ${title}; choose one with --only`)
       if (file.saved === undefined && file.hasOwnMachine && this.#options.only.length === 0)
         throw refused(
-          `the file was saved from a sqliteMachine, and not from openSql. To restore that group, ${OWN_MACHINE_STEPS}. To load the file into the ${title} instead, give --only ${sanitize(state.name ?? state.id.slice(0, 10))}`,
+          `the file was saved from a sqliteMachine, and not from openSql. To restore that group, ${OWN_MACHINE_STEPS}. To load the file into the ${title} instead, pass --only ${sanitize(state.name ?? state.id.slice(0, 10))}`,
         )
       if (file.saved === undefined) assertOwnOrChosen(file, state, overview, this.#options)
       assertServes(state)
@@ -106,7 +104,7 @@ export class SqlRestores implements AsyncDisposable {
         signal.throwIfAborted()
         throw refused(`the ${title} cannot be restored: ${error.message}`)
       })
-      if (hasTables && !replace) throw refused(`the ${title} already has tables; give --replace to replace its whole database`)
+      if (hasTables && !replace) throw refused(`the ${title} already has tables; pass --replace to replace its whole database`)
       this.#steps.push({ file, state, sql, secret, restore })
     }
     this.#checkRoom(await refreshMembers(this.#client, signal))
@@ -129,7 +127,7 @@ export class SqlRestores implements AsyncDisposable {
 
   async #stage({ file, state, sql, restore }: SqlStep, signal: AbortSignal): Promise<void> {
     const { keepDroppedJobs } = await loadRestoring()
-    if (!this.#options.withQueues) await keepDroppedJobs(sql, file.path, { signal })
+    await keepDroppedJobs(sql, file.path, { signal })
     const onProgress = (done: number): void => this.#options.onProgress(sqlTitle(state), done, file.bytes)
     await restore.stage(file.path, { signal, onProgress })
   }
@@ -177,7 +175,7 @@ export class SqlRestores implements AsyncDisposable {
     const members = groups.filter(({ id }) => this.#steps.some(({ state }) => state.id === id)).flatMap((group) => group.members)
     for (const { name } of members.filter(({ isDurable }) => isDurable === undefined))
       this.#client.logger.warn(
-        'the member %s does not respond, so its room was not checked; it gets the database when it returns',
+        'the member %s does not respond, so its free space was not checked; it gets the database when it returns',
         sanitize(name),
       )
   }
@@ -193,16 +191,16 @@ function targetOf(saved: SavedFile, running: readonly RunningSql[], { groups }: 
   if (running.length === 0) {
     const called = saved.name === undefined ? '' : ` called ${quoted(saved.name)}`
     const start = isRunning ? '' : 'start the program first, and '
-    throw refused(`no running database of openSql${called} has this key; for ${title}, ${start}${GIVE_KEY}, ${WITH_SETUP}`)
+    throw refused(`no running database of openSql${called} has this key; for ${title}, ${start}${PASS_KEY}, ${WITH_SETUP}`)
   }
   if (isRunning)
     throw refused(
-      `${title} is running, but its key is missing; ${GIVE_KEY}, ${WITH_SETUP}, or skip it with --exclude ${id}. To load it into another database, write it to a file with --only ${id} --extract PATH, and restore that file with --only and the id of that database`,
+      `${title} is running, but its key is missing; ${PASS_KEY}, ${WITH_SETUP}, or skip it with --exclude ${id}. To load it into another database, write it to a file with --only ${id} --extract PATH, and restore that file with --only and the id of that database`,
     )
   const target = onlyOne(running.filter(({ state }) => state.name === saved.name && !savedGroups.has(state.id)))
   if (target !== undefined) return target
   throw refused(
-    `${title} is not running, and no key fits a new database of its name; start the program first, and ${GIVE_KEY}, or skip it with --exclude ${id}`,
+    `${title} is not running, and no key opens a new database of its name; start the program first, and ${PASS_KEY}, or skip it with --exclude ${id}`,
   )
 }
 
@@ -217,7 +215,7 @@ function targetOfPlain(running: readonly RunningSql[], filter: CollectionFilter)
   if (target !== undefined) return target
   const selected = running.length > 0 ? ' that --only and --exclude select' : ''
   throw refused(
-    `no running database of openSql${selected} has this key; start the program first, and ${GIVE_KEY}, ${WITH_SETUP}. To restore a group with its own sqliteMachine, ${OWN_MACHINE_STEPS}`,
+    `no running database of openSql${selected} has this key; start the program first, and ${PASS_KEY}, ${WITH_SETUP}. To restore a group with its own sqliteMachine, ${OWN_MACHINE_STEPS}`,
   )
 }
 
@@ -234,12 +232,12 @@ function assertOwnOrChosen(
   const source = { name: own.name, kind: 'group', group: own.id }
   if (only.length > 0 && !only.some((word) => matches(source, word))) return
   throw refused(
-    `the file is from the ${collectionTitle(source)} (${shortId(own.id)}), which is running, but its key is missing; ${GIVE_KEY}. To replace the ${sqlTitle(target)} (${shortId(target.id)}) instead, pass --only ${shortId(target.id)}`,
+    `the file is from the ${collectionTitle(source)} (${shortId(own.id)}), which is running, but its key is missing; ${PASS_KEY}. To replace the ${sqlTitle(target)} (${shortId(target.id)}) instead, pass --only ${shortId(target.id)}`,
   )
 }
 
 function onlyOne(fitting: readonly RunningSql[]): RunningSql | undefined {
-  if (fitting.length > 1) throw refused(`the keys fit ${fitting.length} running databases; give only the key of the one to replace`)
+  if (fitting.length > 1) throw refused(`the keys open ${fitting.length} running databases; pass only the key of the one to replace`)
   return fitting[0]
 }
 

@@ -35,7 +35,7 @@ export class Scratch implements Disposable {
 }
 
 export function scratchFailure(cause: unknown): MosaikError {
-  const advice = 'set TMPDIR to a directory with room for twice the database'
+  const advice = 'set TMPDIR to a directory with free space for twice the database'
   return new MosaikError(
     'ERR_STORAGE',
     `nothing was changed, since ${tmpdir()} cannot take a copy (${(cause as Error).message}); ${advice}`,

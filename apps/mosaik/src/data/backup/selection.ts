@@ -36,7 +36,7 @@ export function select<T extends Candidate>(candidates: readonly T[], { only, ex
     const groups = new Set(candidates.flatMap(({ id, group }) => (word.length >= MIN_PREFIX && id?.startsWith(word) ? group : [])))
     if (groups.size > 1)
       throw invalidOption(
-        `${sanitize(word)} stands for a name that ${groups.size} databases or groups have (${[...groups].map(shortId).join(', ')}); give that name for all of them, or combine --only NAME with --exclude DATABASE`,
+        `${sanitize(word)} stands for a name that ${groups.size} databases or groups have (${[...groups].map(shortId).join(', ')}); pass that name for all of them, or combine --only NAME with --exclude DATABASE`,
       )
     const isCollection = candidates.some((each) => each.kind !== 'database' && hasName(each, word))
     if (!isCollection || !candidates.some((each) => isOfDatabase(each, word))) continue

@@ -60,7 +60,7 @@ export class RestoreTargets {
     if (isMovingOut && this.#options.dropSecret === true) return target
     const orFlag = isMovingOut ? ', or pass --drop-secret to let every node of the network read its entries' : ''
     throw refused(
-      `the collection was saved with a secret, but the running collection has none; give its ${name === false ? 'definition' : 'database'} a secret${orFlag}`,
+      `the collection was saved with a secret, but the running collection has none; set a secret on its ${name === false ? 'definition' : 'database'}${orFlag}`,
     )
   }
 
@@ -122,7 +122,7 @@ export class RestoreTargets {
     const databases = isTyped ? databasesCalled(databaseName, this.#overview) : databasesNamed(databaseName, this.#overview)
     const database = databases.length === 1 ? databases[0] : databases.find(({ group }) => group === saved.group)
     if (database === undefined)
-      throw refused(`${databases.length} databases have that name, with different secrets or tickets; give all programs the same`)
+      throw refused(`${databases.length} databases have that name, with different secrets or tickets; set the same in all programs`)
     if (databases.some(({ group }) => group !== database.group && this.#joined.has(group)))
       throw refused(
         `two databases have that name, with different secrets; restore one at a time, this one with --only ${shortId(saved.group)}`,
@@ -133,7 +133,7 @@ export class RestoreTargets {
     if (name === undefined)
       throw refused(
         words.length > 0
-          ? 'a database takes no id as a name; give the name with --only NAME, or keep the collection standalone if the id is its name'
+          ? 'a database takes no id as a name; pass the name with --only NAME, or keep the collection standalone if the id is its name'
           : 'the file lacks its full name, which a database needs; restore it alone with --only NAME, and the others with --exclude NAME',
       )
     if (!this.#joined.has(database.group)) this.#joined.set(database.group, this.#join(database))
@@ -152,7 +152,7 @@ export class RestoreTargets {
       throw refused(`the database has it with the kind ${existing.kind}; drop that collection first`)
     if (existing !== undefined) return { ...stateIn(database, { ...existing, id }), bytes: joined.bytes.get(id) ?? existing.bytes }
     if (wanted.kind !== kind)
-      throw refused(`a program has it open with the kind ${wanted.kind}; give that definition another name or version`)
+      throw refused(`a program has it open with the kind ${wanted.kind}; change the name or version of that definition`)
     return unwritten
   }
 }
@@ -177,7 +177,7 @@ function standaloneTarget(saved: SavedCollection, all: readonly SavedCollection[
     const how = namesakes.length === 0 ? '' : ` with the options ${JSON.stringify(saved.definition.options)}`
     throw new MosaikError(
       'ERR_NOT_FOUND',
-      `no program has the collection open${how}, so no node would keep its entries; start the program first${databases.length > 0 ? ', or give --database' : ''}`,
+      `no program has the collection open${how}, so no node would keep its entries; start the program first${databases.length > 0 ? ', or pass --database' : ''}`,
     )
   }
   return target

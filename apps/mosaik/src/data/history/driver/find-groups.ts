@@ -109,7 +109,7 @@ export class GroupFinder {
         (each) =>
           `the directory gets the whole ${collectionTitle(each)}, since its collections share one log; the selection applies to the files of "mosaik history"`,
       ),
-      ...spare.map(({ title }) => `${title} fits no running group; the archiver follows its group once that appears`),
+      ...spare.map(({ title }) => `${title} belongs to no running group; the archiver follows its group once that appears`),
     ]
   }
 
@@ -131,8 +131,12 @@ export class GroupFinder {
     const { only, exclude } = this.#options
     if (exclude.some((word) => isExcludedBy(database, word))) return false
     const named = [database, ...collectionsIn(database, overview)]
+    // Any node can open a collection of that name, which must not take the place of one in a database with a secret.
+    const { keyHolders } = this.#client
+    const counts = ({ group }: CollectionState): boolean => keyHolders.isProved(group) || !keyHolders.isProved(database.group)
     const isUnreported = (word: string): boolean =>
-      isCutShort(database, overview) && ![...overview.collections, ...overview.databases].some((each) => matches(each, word))
+      isCutShort(database, overview) &&
+      ![...overview.collections, ...overview.databases].some((each) => counts(each) && matches(each, word))
     return only.length === 0 || only.some((word) => named.some((each) => matches(each, word)) || isUnreported(word))
   }
 

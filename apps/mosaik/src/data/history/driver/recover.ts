@@ -72,7 +72,9 @@ export async function recover(history: History, moment: JudgedRound, options: Re
       continue
     }
     const items = [...state.items]
-    if (base.machine === undefined) collections.push(...collectionsOf(each, index, concatItems(items), moment.opened?.[subject.group]))
+    const opened = moment.opened?.[subject.group]
+    if (base.machine === undefined)
+      collections.push(...(await naming(each, async () => collectionsOf(each, index, concatItems(items), opened))))
     else groups.push({ ...factsOf(each, result), entries: items.length, items: concatItems(items) })
   }
   const selected = new Set(select([...collections, ...all.map(({ subject }) => subject)], history.options))
