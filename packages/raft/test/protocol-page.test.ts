@@ -38,7 +38,7 @@ describe('what the protocol page shows', () => {
     }
     const shown = page.replaceAll(' ', '').replace('3030…2e31(18)', hex(Buffer.from(data.session)))
     expect(shown).toContain(hex(encodeEntryData(data)))
-    expect(page).toContain(`gives ${hashAfter(0, { index: 1, term: 1, data: { kind: 'no-op' } })}`)
+    expect(page).toContain(`results in ${hashAfter(0, { index: 1, term: 1, data: { kind: 'no-op' } })}`)
   })
 
   it('is every close code, in the table of all of them, too', () => {
