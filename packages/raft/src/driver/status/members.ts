@@ -83,7 +83,7 @@ function explainChoice({ voters, excluded }: VoterChoice, member: Member): strin
   const place = voters.findIndex((voter) => sameMember(voter, member))
   const presence = voters[place]?.presence
   if (presence === undefined) return undefined
-  if (presence !== 'ready' && presence !== 'new') return 'keeps its seat, since no member can replace it'
+  if (presence !== 'ready' && presence !== 'new') return 'remains a voter, since no member can replace it'
   return `ranks number ${place + 1} by disk, free space, zone and age`
 }
 
