@@ -1,7 +1,7 @@
 FROM node:26-slim
 WORKDIR /app
 
-COPY package.json mosaik-0.14.0.tgz ./
+COPY package.json mosaik-0.15.0.tgz ./
 RUN npm install --omit=dev && npm cache clean --force && install -d -o node -g node /data
 COPY *.ts ./
 

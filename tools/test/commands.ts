@@ -27,7 +27,7 @@ export const COMMANDS: readonly Command[] = [
   { command: 'npm install --allow-git=root git+<URL of this repository>', elsewhere: 'tools/test/install.process.test.ts' },
   { command: 'npm pkg set type=module', elsewhere: 'it only edits package.json' },
   { command: 'npm pack --allow-git=all git+<URL of this repository>', elsewhere: 'tools/check-install.ts' },
-  { command: 'npm install ./mosaik-0.14.0.tgz', elsewhere: 'tools/test/install.process.test.ts' },
+  { command: 'npm install ./mosaik-0.15.0.tgz', elsewhere: 'tools/test/install.process.test.ts' },
   {
     command: 'npx --allow-git=root --package=git+<URL of this repository> mosaik-orderbook demo',
     elsewhere: 'tools/check-install.ts',

@@ -1,2 +1,2 @@
 /** The version that all Mosaik packages share. A test checks that it matches their manifests. */
-export const MOSAIK_VERSION = '0.14.0'
+export const MOSAIK_VERSION = '0.15.0'
