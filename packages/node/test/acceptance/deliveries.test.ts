@@ -140,11 +140,12 @@ describe('a waiting producer', () => {
     }),
   )
 
-  it('rejects pipeTo with the number of items that a stuck consumer has left', () =>
-    withProducer('wait', async ({ producer, read }) => {
+  it.each(['backpressure', 'wait'])('rejects pipeTo with the number of items that a stuck consumer has left (%s)', (lagging) =>
+    withProducer(lagging, async ({ producer, read }) => {
       await read(Infinity)
       await expect(pipe(producer)).rejects.toMatchObject({ code: 'ERR_UNDELIVERED', value: 40 })
-    }))
+    }),
+  )
 
   it('drops nothing when flush is aborted, and the rest when close is', () =>
     withProducer('wait', async ({ world, producer, read, send }) => {
