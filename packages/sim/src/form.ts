@@ -138,10 +138,12 @@ export function unlessEarly<T>(read: () => T): T | undefined {
 }
 
 /**
- * Lets an oracle read a replica at every step, also while it replays its log after a start. It has the effect of `when.reaches`.
+ * Lets an oracle read a replica at every step, also while it replays its log after a start, or rebuilds its state.
  * The worlds `database` and `releases` check what a program can read then.
  */
 export function allowEarlyReads<Handle extends Collection<unknown>>(handle: Handle): Handle {
-  ;(handle as unknown as { replica: { log: { allowReads(): void } } }).replica.log.allowReads()
+  const { log } = (handle as unknown as { replica: { log: { allowReads(): void } } }).replica
+  Object.defineProperty(log, 'isRebuilding', { value: false })
+  log.allowReads()
   return handle
 }

@@ -158,7 +158,7 @@ export class SlotCopies {
 
   #wake(): void {
     const { log, isOnline, state } = this.#host.root
-    const status = [isOnline, log.isEarly, log.leader, log.group?.isLeader, log.lineage, log.term]
+    const status = [isOnline, log.isEarly, log.isRebuilding, log.leader, log.group?.isLeader, log.lineage, log.term]
     if (status.some((each, i) => each !== this.#status[i])) for (const slot of this.#used.keys()) state.touched.add(slot)
     const known = this.#serial
     this.#status = status

@@ -102,13 +102,18 @@ export interface CollectionLog {
    * read, or with `allowReads`. Always false on a client, which tracks each copy by itself.
    */
   readonly isEarly: boolean
-  /** Ends `isEarly`. */
+  /**
+   * Whether this member's state has gone back, after a disk error or because it joins again, and still lacks writes that it had
+   * before. A command or strong read that completes ends that too. Always false on a client.
+   */
+  readonly isRebuilding: boolean
+  /** Ends `isEarly` and `isRebuilding`. */
   allowReads(): void
   /** What the log waits for while it is offline, for error messages. */
   readonly missing: string | undefined
   /**
-   * Changes after each batch of applied entries, and when the leader, the lineage, `isCaughtUp` or `isEarly` changes. It closes
-   * with the error that ends the log.
+   * Changes after each batch of applied entries, and when the leader, the lineage, `isCaughtUp`, `isEarly` or `isRebuilding`
+   * changes. It closes with the error that ends the log.
    */
   readonly wakeups: WatchSource<number>
 

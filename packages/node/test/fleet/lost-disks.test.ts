@@ -1,6 +1,6 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest'
-import { defineMap, type Network } from '../../src/index.ts'
+import { defineMap, type MosaikError, type Network } from '../../src/index.ts'
 import { DISKS, DisksAndPods } from '../disks-and-pods.ts'
 
 const [A, B, C] = DISKS
@@ -17,6 +17,39 @@ async function untilAllHave(service: Service, entries: Record<string, number>): 
   await service.world.run(Promise.all(service.running.map((name) => service.at(name).when.current())))
   for (const name of service.running) expect(Object.fromEntries(service.at(name).entries())).toMatchObject(entries)
 }
+
+it('a standalone Map does not read as empty while its replica joins again', async () => {
+  const reads: unknown[] = []
+  await using service = new DisksAndPods('rejoin', (node) => node.collections.writer(defineMap<string, number>('accounts')))
+  const { world } = service
+  await service.start(DISKS)
+  await write(service, A, (i) => `copied ${i}`, 3)
+  await world.run(1_000)
+  const copies = [A, B].map((name) => ({ disk: world.disk(name), copy: world.disk(name).copy() }))
+  await write(service, A, (i) => `later ${i}`, 40)
+  await world.run(1_000)
+  await service.stop(DISKS, 'kill')
+  for (const { disk, copy } of copies) {
+    for (const path of disk.paths()) disk.put(path, undefined)
+    for (const path of copy.paths()) disk.put(path, copy.read(path))
+  }
+  await service.start([A, B])
+  await write(service, A, (i) => `meanwhile ${i}`, 2)
+
+  await service.launch([C])
+  service.at(C).group.position.listen(() => {
+    try {
+      reads.push(service.at(C).size)
+    } catch (error) {
+      reads.push((error as MosaikError).code)
+    }
+  })
+  await service.until(() => service.at(A).has('later 40'))
+  await untilAllHave(service, { 'later 40': 40, 'meanwhile 2': 2 })
+  const afterLoading = reads.slice(reads.indexOf(43))
+  expect(afterLoading).toContain('ERR_OFFLINE')
+  expect(afterLoading.filter((size) => typeof size === 'number' && size < 43)).toEqual([])
+})
 
 describe('a database on disks', () => {
   // After a stop, both sides elect a leader in the same term, so that only the length or the hash of their logs differs.

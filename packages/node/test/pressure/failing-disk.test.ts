@@ -1,4 +1,4 @@
-import type { Disk } from '@mosaik/core'
+import type { Disk, MosaikError } from '@mosaik/core'
 import { expect, it } from 'vitest'
 import { defineLocks, defineMap, defineWorkQueue, fileLog, healthFetchHandler, type Network } from '../../src/index.ts'
 import { simWorld } from '../../src/testing/index.ts'
@@ -168,4 +168,32 @@ it.each(['job', 'lock'])('a %s that is newer than the snapshot ends with its lea
   world.disk('disk').plan({ call: 1, error: 'EIO' })
   await world.run('4s')
   expect(signals[39]?.reason).toMatchObject({ code: 'ERR_LEASE_LOST', message: expect.stringContaining('disk error') })
+})
+
+it.each(['database', 'standalone'])('a %s Map shows no earlier state while its store is reopened', async (form) => {
+  await using world = simWorld({ seed: form })
+  const { node, options } = await start(world)
+  const orders = form === 'database' ? node.database('shop', options()).writer(Orders) : node.collections.writer(Orders, options())
+  for (let i = 0; i < 3; i++) await world.run(orders.insert(String(i), 'tea'))
+  const [read, heard, watched] = [new Set<unknown>(), new Set<number>(), [] as unknown[]]
+  orders.group.position.listen(() => {
+    try {
+      read.add(orders.size)
+    } catch (error) {
+      read.add((error as MosaikError).code)
+    }
+  })
+  orders.listen(() => heard.add(orders.size))
+  void (async () => {
+    for await (const { type, entries } of orders.watch()) watched.push([type, entries.length])
+  })()
+  world.disk('disk').plan({ call: 1, error: 'EIO' })
+  await expect(world.run(orders.insert('0', 'rice'))).rejects.toMatchObject(STORAGE)
+  await world.run('10s')
+  expect([...read]).toEqual(['ERR_OFFLINE', 3])
+  expect([...heard]).toEqual([3])
+  expect(watched).toEqual([
+    ['reset', 3],
+    ['reset', 3],
+  ])
 })

@@ -28,6 +28,7 @@ export class ClientLog extends GatheringLog implements CollectionLog, ClientSide
   readonly group = undefined
   readonly client: ClientSide = this
   readonly isEarly = false
+  readonly isRebuilding = false
   readonly wakeups: WatchSource<number> = createWatch(0)
   readonly view: CollectionGroup
   readonly #init: ClientLogInit
