@@ -74,11 +74,12 @@ export class KeyHolders implements ReportScreen {
   /** Keeps the node's announcements in the catalog, because the next poll must ask it again. */
   apply(node: ObservedNode): ObservedNode {
     if (this.#holders.size === 0) return node
-    const { peerId, names, report } = node
+    const { peerId, names, failed, report } = node
     const counts = (group: GroupId | undefined): boolean => this.#counts(peerId, group)
     return {
       ...node,
       names: new Map(names.entries().filter(([id]) => counts(id))),
+      ...(failed && { failed: failed.filter(({ id }) => counts(id)) }),
       report: report && {
         ...report,
         groups: report.groups.filter(({ id }) => counts(id)),

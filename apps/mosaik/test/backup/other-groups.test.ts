@@ -1,9 +1,12 @@
 // @module-tag slow
 /** Any node can open a collection without a secret. It must not affect the backup or the restore of data that has one. */
 import { sleep } from '@mosaik/core'
-import { defineMap, defineWorkQueue } from '@mosaik/node'
-import { describe, expect, it } from 'vitest'
+import { failedTag } from '@mosaik/core/internal'
+import { defineMap, defineWorkQueue, groupKey } from '@mosaik/node'
+import { describe, expect, it, vi } from 'vitest'
 import { buffer } from 'node:stream/consumers'
+import { Journal } from '../../../../packages/raft/test/group/world.ts'
+import { ASK_PROTOCOL, STEER_PROTOCOL } from '../../../../packages/raft/src/wire/steering.ts'
 import { decodeBackup, encodeBackup } from '../../src/data/backup/file.ts'
 import { stepsToShrink } from '../../src/data/backup/restore-steps.ts'
 import { inShop } from '../history/shop.ts'
@@ -155,3 +158,81 @@ it('the archiver follows a database whose report lacks the selected collection, 
     },
     { replicas: 1 },
   ))
+
+const joinJournal = (network, key = secret) => network.groups.join({ key: groupKey(key), name: 'journal', machine: new Journal() })
+
+describe('beside a node that is slow to send its copies', () => {
+  function delayCopies({ discovery: { endpoint } }, ms) {
+    const prototype = Object.getPrototypeOf(endpoint)
+    const { open } = prototype
+    return vi.spyOn(prototype, 'open').mockImplementation(async function (peer, protocol, options) {
+      if (peer === endpoint.id && [ASK_PROTOCOL, STEER_PROTOCOL].includes(protocol)) await sleep(this.clock, ms)
+      return await open.call(this, peer, protocol, options)
+    })
+  }
+
+  it("a restore counts an entry's lifetime from the copy of its own database", () =>
+    inWorld(async ({ node, save, restore }) => {
+      const [owner, other] = [await node(), await node()]
+      const stock = owner.database('shop', { secret }).writer(Stock)
+      await other.database('other').writer(Notes).set('a', 1)
+      await stock.set('short', 1, { ttl: '60s' })
+      using _ = delayCopies(other, 20_000)
+      const backup = await save({ secrets })
+      const left = stock.ttlOf('short')
+      await stock.clear()
+      const collections = backup.collections.filter(({ definition }) => definition.hasSecret)
+      await restore({ collections }, { secrets, createdAt: backup.createdAt })
+      await stock.fetch('short')
+      expect(left).toBeLessThan(40_000)
+      expect(left - stock.ttlOf('short')).toBeLessThan(5_000)
+    }))
+
+  it.each([
+    ['database', (network) => network.database('other').writer(Notes).set('a', 1)],
+    ['standalone collection', (network) => network.collections.writer(Notes).set('a', 1)],
+    ['state machine', (network) => joinJournal(network, 'another key').execute('other')],
+  ])('a backup does not wait for its %s between the groups that have a key', (kind, open) =>
+    inWorld(async ({ node, save, world }) => {
+      const [owner, other] = [await node(), await node()]
+      await owner.database('shop', { secret }).writer(Stock).set('bolts', 1)
+      for (const key of [secret, 'second key']) await joinJournal(owner, key).execute('honest')
+      await open(other)
+      using _ = delayCopies(other, 20_000)
+      const times = []
+      const onProgress = (title) => /^database (?!other)/.test(title) && times.push(world.clock.now())
+      const backup = await save({ secrets, groupSecrets: [secret, 'second key'], onProgress })
+      expect([backup.groups.length, backup.missing.length]).toEqual([2, kind === 'state machine' ? 1 : 0])
+      expect(world.clock.now() - times[0]).toBeLessThan(10_000)
+    }),
+  )
+})
+
+describe('beside a node that announces a group as one without a state machine', () => {
+  async function startImpostor(world, { id }) {
+    const discovery = { about: { label: 'a' }, tags: [id, failedTag(id, 'none')] }
+    await world.node('shop', { inspect: false, discovery })
+  }
+
+  it('a backup saves that group', () =>
+    inWorld(async ({ save, world }) => {
+      const journal = joinJournal(await world.node('shop', { label: 'replica' }))
+      await journal.execute('honest')
+      await startImpostor(world, journal)
+      expect((await save({ groupSecrets: [secret] })).groups).toMatchObject([{ group: journal.id }])
+    }))
+
+  it.each([
+    ['its key', () => ({ groupSecrets: [secret] }), 'belongs to no running group'],
+    ['the earlier file', ({ id }) => ({ earlier: [{ name: 'journal', kind: 'group', group: id }] }), 'no running node has proved its key'],
+  ])('a backup that knows of that group from %s is incomplete while its replica is down', (_, optionsFor, reason) =>
+    inWorld(async ({ node, save, world }) => {
+      const replica = await node()
+      const journal = joinJournal(replica)
+      await journal.execute('honest')
+      await replica.close()
+      await startImpostor(world, journal)
+      expect((await save(optionsFor(journal))).missing).toMatchObject([{ reason: expect.stringContaining(reason) }])
+    }),
+  )
+})

@@ -7,7 +7,8 @@ import { type NetworkClient, withMonitor } from '../../src/connect.ts'
 import type { Backup } from '../../src/data/backup/file.ts'
 import type { RestoreResult } from '../../src/data/backup/restore-collection.ts'
 import { restoreCollections, type RestoreOptions } from '../../src/data/backup/restore.ts'
-import { saveCollections, type SaveOptions } from '../../src/data/backup/save.ts'
+import { saveCollections } from '../../src/data/backup/save.ts'
+import type { SaveOptions } from '../../src/data/backup/saver.ts'
 import { VISITOR } from '../../src/monitor/index.ts'
 
 export interface Rig {

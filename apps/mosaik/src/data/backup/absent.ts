@@ -21,6 +21,7 @@ export type EarlierContents = readonly Candidate[] | 'plain'
 /** Minimum number of digits of a group's id in the path of a store that its node reports. */
 const MIN_ID_DIGITS = 6
 const IN_EARLIER_FILE = 'the earlier file has it, but no running node does; start its nodes'
+const UNPROVED = 'the earlier file has it, but no running node has proved its key; start its nodes, and pass that key'
 
 /** Returns nothing for a file that does not exist, or that is not a readable backup. */
 export async function readEarlier(
@@ -67,10 +68,21 @@ export function absentGroups(overview: Overview, earlier: EarlierContents = []):
     id === undefined ? groups.some((group) => directory?.includes(group.id.slice(0, MIN_ID_DIGITS))) : open.has(id)
   const stores = unopened.filter((store) => store.kind !== 'locks' && store.machine !== 'none' && !isOpen(store))
   const stored = [...stores.map(ofStore), ...nodes.flatMap(ofUnlistedStores)]
-  if (earlier !== 'plain') return [...stored, ...earlier.filter(({ group }) => !open.has(group)).map(ofEarlierFile)]
+  if (earlier !== 'plain')
+    return [...stored, ...earlier.filter(({ group }) => !open.has(group)).map((each) => ofEarlierFile(each, IN_EARLIER_FILE))]
   if ([...groups, ...stores].some(({ machine }) => machine === 'disk')) return stored
   const failure = { title: 'the SQLite database', reason: IN_EARLIER_FILE, exclude: PLAIN_NAME }
   return [...stored, { name: PLAIN_NAME, kind: 'group', group: '' as GroupId, failure }]
+}
+
+/**
+ * Returns the groups with a key or secret that the earlier file has, and whose key no node has proved now. Any node can report
+ * such a group as one without data, while its replicas are down.
+ */
+export function unprovedGroups(earlier: EarlierContents = [], isProved: (group: GroupId) => boolean): AbsentGroup[] {
+  if (earlier === 'plain') return []
+  const isProtected = ({ kind, definition }: Candidate): boolean => kind === 'group' || definition?.hasSecret === true
+  return earlier.filter((each) => isProtected(each) && !isProved(each.group)).map((each) => ofEarlierFile(each, UNPROVED))
 }
 
 /** A store whose path lacks the group's id goes by the id of its node. */
@@ -92,10 +104,10 @@ function ofUnlistedStores({ peerId, name, report }: NodeState): AbsentGroup[] {
   return [{ name: undefined, kind: 'stores', group: peerId as string as GroupId, failure }]
 }
 
-function ofEarlierFile(saved: Candidate): AbsentGroup {
+function ofEarlierFile(saved: Candidate, reason: string): AbsentGroup {
   const { group, database } = saved
   const title = titleWithId(database === undefined ? saved : { name: database.name, kind: 'database', group })
-  return { ...saved, failure: { title, reason: IN_EARLIER_FILE, exclude: shortId(group) } }
+  return { ...saved, failure: { title, reason, exclude: shortId(group) } }
 }
 
 /** A retired group can have the name of the live one. */

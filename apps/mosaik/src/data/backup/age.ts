@@ -33,8 +33,9 @@ export class BackupAge {
 
   /** Returns a saved collection as it would be by now in the group `target`. The clocks of other groups have no say. */
   applyTo(saved: SavedCollection, target: GroupId): SavedCollection {
-    const { kind, extra } = saved
-    const later = extra && formatOf(kind)?.afterDowntime?.({ ...saved, extra }, { since: this.#since, ms: this.in(target) })
+    const { kind, extra, savedAfter = 0 } = saved
+    const downtime = { since: this.#since + savedAfter, ms: Math.max(0, this.in(target) - savedAfter) }
+    const later = extra && formatOf(kind)?.afterDowntime?.({ ...saved, extra }, downtime)
     if (later === undefined) return saved
     return { ...saved, ...later, entries: unpackItems(later.items).reduce((count) => count + 1, 0) }
   }

@@ -37,11 +37,14 @@ export async function spareKeys(client: NetworkClient, { own, others }: KnownGro
   // Each group whose key cannot be tried accounts for one key.
   const leftOut = new Set(others.filter((each) => each.kind === 'group' && !passes(each, options)).map(({ group }) => group))
   let untried = leftOut.size + countUnknown(exclude, [...own, ...others])
-  for (const group of own) {
+  // Any node can open a group that is slow to answer, so those are asked last, and only if a key is still left.
+  const isUnproved = ({ group }: OwnGroup): number => Number(!client.keyHolders.isProved(group))
+  for (const group of own.toSorted((a, b) => isUnproved(a) - isUnproved(b))) {
     if (spare.size === 0) break
     const trial = await tryKeys(client, group, options)
-    if (trial === 'unknown') untried++
-    else if (trial !== 'refused') spare.delete(trial.secret)
+    if (typeof trial === 'object') spare.delete(trial.secret)
+    // A backup needs no key for a group without a state machine.
+    else if (trial === 'unknown' && group.state.machine !== 'none') untried++
   }
   const titles = Array.from(spare, (secret) => `key ${groupSecrets.indexOf(secret) + 1} of --group-secret`)
   if (spare.size > untried) return titles.map((title) => ({ title, reason: only.length === 0 ? NO_GROUP : NO_NAMESAKE }))

@@ -16,7 +16,7 @@ import { type CollectionFilter, collectionTitle, matches, passes, refreshGroups 
 
 /** A member keeps the staged parts, and the file that it makes of them, beside its present database. */
 const ROOM_PER_BYTE = 2
-const PASS_KEY = 'pass --group-secret the text that its members pass to groupKey()'
+const PASS_KEY = 'pass --group-secret with the text that its members pass to groupKey()'
 const WITH_SETUP = 'with --setup if they require tickets'
 export const OWN_MACHINE_STEPS = 'stop all its members, and start them with a new key and restore: { from: path } in groups.join()'
 

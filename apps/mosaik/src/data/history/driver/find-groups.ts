@@ -10,7 +10,8 @@ import { type AbsentGroup, absentGroups } from '../../backup/absent.ts'
 import { isSavedKind } from '../../backup/file.ts'
 import { isOnDisk, membersOf, type OwnGroup, ownGroups, whyNoMember } from '../../backup/groups.ts'
 import { spareKeys } from '../../backup/keys.ts'
-import { selectability, UNREPORTED, unreported } from '../../backup/save.ts'
+import { selectability, unreported } from '../../backup/save.ts'
+import { UNREPORTED } from '../../backup/saver.ts'
 import { type Candidate, type CollectionFilter, collectionTitle, isExcludedBy, matches, passes, select } from '../../backup/selection.ts'
 
 export interface FindOptions extends CollectionFilter {

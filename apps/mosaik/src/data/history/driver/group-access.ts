@@ -69,7 +69,7 @@ export class GroupAccess {
     const which = keys.length === 0 ? 'a' : 'another'
     const advice =
       subject.kind === 'group'
-        ? 'key; pass --group-secret the text that its members pass to groupKey()'
+        ? 'key; pass --group-secret with the text that its members pass to groupKey()'
         : 'secret; pass it with --collection-secret'
     throw new MosaikError('ERR_NOT_ALLOWED', `it has ${which} ${advice}`, { value: 'InvalidProof' })
   }
