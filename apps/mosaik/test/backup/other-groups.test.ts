@@ -216,7 +216,7 @@ describe('beside a node that announces a group as one without a state machine', 
 
   it('a backup saves that group', () =>
     inWorld(async ({ save, world }) => {
-      const journal = joinJournal(await world.node('shop', { label: 'replica' }))
+      const journal = joinJournal(await world.node('shop', { discovery: { about: { label: 'replica' } } }))
       await journal.execute('honest')
       await startImpostor(world, journal)
       expect((await save({ groupSecrets: [secret] })).groups).toMatchObject([{ group: journal.id }])
