@@ -56,6 +56,8 @@ export interface Action<Handle, Flags> {
   readonly flags?: readonly (keyof Flags)[]
   /** False if the action only writes and fetches, so that it needs no copy of a database's collection. */
   readonly copy?: false
+  /** Whether the action stores options of the collection's definition, such as a job's `attempts`. */
+  storesOptions?(found: CollectionState): boolean
   /** Whether the action follows later changes, or takes a lease. It then waits for a database's leader. */
   isLive?(flags: ActionFlags & Flags): boolean
   run(run: ActionRun<Handle, Flags> & CopyOpener<Handle>): Promise<void> | void
@@ -92,6 +94,7 @@ export function actionCommand<Handle, Flags extends object>({
       using client = await connectToNetwork(run, 'acting')
       const found = await locateCollection(client, { name, kind, secret, group, database }, signal)
       if (action.isLive?.(options) !== true) assertAvailable(client, found)
+      if (action.storesOptions?.(found) === true) assertOptionsKnown(client, found)
       const handle = await openFound(client, found, { secret, signal, copy: action.copy ?? true })
       using _outages = reportLeaderless(run, client, handle)
       if (!READING_ACTIONS.has(options.action))
@@ -107,6 +110,19 @@ export function actionCommand<Handle, Flags extends object>({
 export function assertAvailable(client: NetworkClient, found: CollectionState): void {
   const outage = found.database && outageOf(client, found)
   if (outage !== undefined) throw new MosaikError('ERR_OFFLINE', `${MAY_BE_STARTING}. Otherwise ${outage.why}; ${outage.remedy}`)
+}
+
+/** In a database, only the programs that have a collection open know its options. Throws `ERR_BUSY` if one of them may have been too busy to report them. */
+function assertOptionsKnown({ monitor }: NetworkClient, { database, definition }: CollectionState): void {
+  const hasOptions = Object.entries(definition.options).some(([name, value]) => name !== 'version' && value !== undefined)
+  if (database === undefined || hasOptions) return
+  const busy = monitor.overview.value.nodes.find(
+    ({ isVisitor, isClient, problem }) =>
+      !isVisitor && (problem?.code === 'ERR_BUSY' || (isClient === true && problem?.code === 'ERR_TIMEOUT')),
+  )
+  if (busy === undefined) return
+  const why = `${sanitize(busy.name)} has not sent its report, and may be the only program that knows the collection's options`
+  throw new MosaikError('ERR_BUSY', `nothing was written, since ${why}; try again, or stop that node if it hangs`)
 }
 
 /** Returns the name, the help text and the operands of a kind's command. */

@@ -32,7 +32,7 @@ export const topic: ProgramCommand<ActionFlags & Flags> = actionCommand<Topic, F
     encodingFlag('the standard input'),
   ],
   actions: {
-    append: { usage: '[VALUE…]', flags: ['id', 'encoding'], copy: false, run: append },
+    append: { usage: '[VALUE…]', flags: ['id', 'encoding'], copy: false, storesOptions: ({ size }) => size === 0, run: append },
     read: { usage: '', flags: ['from', 'limit', 'follow'], isLive: ({ follow }) => follow === true, run: read },
     cursors: { usage: '', run: listCursors },
     seek: { usage: 'CURSOR POSITION', run: seek },

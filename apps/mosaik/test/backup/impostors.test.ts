@@ -1,11 +1,12 @@
 // @module-tag slow
 import { format } from 'node:util'
-import { silentLogger } from '@mosaik/core'
+import { CloseReasons, createLink, silentLogger } from '@mosaik/core'
 import { databaseKeyOf, groupKeyOf, readKeyOfStore, storeIdOf } from '@mosaik/collections/internal'
 import { defineMap, defineTopic, defineWorkQueue, groupKey, readKeyOf } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { readGroupState } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
+import { INSPECT_PROTOCOL } from '../../../../packages/inspect/src/wire/protocol.ts'
 import { Journal } from '../../../../packages/raft/test/group/world.ts'
 import { inShop } from '../history/shop.ts'
 import { createScene } from '../commands/scene.ts'
@@ -274,6 +275,27 @@ describe('a command that writes', () => {
       expect(await attemptsOf(mosaik, db)).toBe(2)
       expect(warnings).toEqual([expect.stringMatching(/^reader /)])
     }))
+
+  it.each([
+    ['is too busy to report', (link) => link.abort(CloseReasons.TooManyRequests)],
+    ['does not respond', () => {}],
+  ])('writes nothing with default options while a client %s', (_, answer) =>
+    inService(async ({ node, mosaik, db }) => {
+      const web = await node('web')
+      await web
+        .database('shop', { secret, client: true })
+        .writer(defineWorkQueue('mails', undefined, { attempts: 1 }), { copy: false })
+        .fetchCounts()
+      await db.writer(defineTopic('empty')).when.online()
+      const { endpoint } = web.discovery
+      endpoint.unhandle(INSPECT_PROTOCOL)
+      endpoint.handle(INSPECT_PROTOCOL, (stream) => answer(createLink(stream, { clock: endpoint.clock, firstMessageMs: 0 })))
+      for (const line of ['jobs mails add second', 'topic empty append first'])
+        await expect(mosaik(line)).rejects.toThrow('nothing was written, since web has not sent its report')
+      await mosaik('topic news append second') // it has its retention already
+      expect([(await db.writer(Mails).fetchCounts()).waiting, db.writer(News).end]).toEqual([1, 2])
+    }),
+  )
 
   it('writes nothing if only an impostor has reported the database', () =>
     inService(async ({ node, mosaik, replica, db }) => {

@@ -1,14 +1,18 @@
 // @module-tag slow
 /** Any node can open a collection without a secret. It must not affect the backup or the restore of data that has one. */
-import { sleep } from '@mosaik/core'
+import { silentLogger, sleep } from '@mosaik/core'
 import { failedTag } from '@mosaik/core/internal'
 import { defineMap, defineWorkQueue, groupKey } from '@mosaik/node'
 import { describe, expect, it, vi } from 'vitest'
 import { buffer } from 'node:stream/consumers'
 import { Journal } from '../../../../packages/raft/test/group/world.ts'
 import { ASK_PROTOCOL, STEER_PROTOCOL } from '../../../../packages/raft/src/wire/steering.ts'
+import { withMonitor } from '../../src/connect.ts'
 import { decodeBackup, encodeBackup } from '../../src/data/backup/file.ts'
 import { stepsToShrink } from '../../src/data/backup/restore-steps.ts'
+import { saveCollections } from '../../src/data/backup/save.ts'
+import { select } from '../../src/data/backup/selection.ts'
+import { selectedIn } from '../../src/data/history/logic/moments.ts'
 import { inShop } from '../history/shop.ts'
 import { inWorld } from './rig.ts'
 
@@ -235,4 +239,38 @@ describe('beside a node that announces a group as one without a state machine', 
       expect((await save(optionsFor(journal))).missing).toMatchObject([{ reason: expect.stringContaining(reason) }])
     }),
   )
+})
+
+describe("the beginning of another group's id in --exclude", () => {
+  const word = 'abcdef0123'
+  const idOf = (digit, start = word) => start.padEnd(64, digit)
+  const other = { name: 'notes', kind: 'map', group: idOf('1') }
+
+  it.each([
+    ['group', { name: 'sql', kind: 'group', group: idOf('2') }],
+    ['database', { name: 'shop', kind: 'database', group: idOf('2', ''), id: idOf('3') }],
+  ])('is refused by a backup, a restore and a history if it also stands for your %s', (_, own) => {
+    const filter = { only: [], exclude: [word] }
+    const round = { groups: [{ subject: own }, { subject: other }] }
+    expect(() => select([own, other], filter)).toThrow(`${word} stands for 2 groups`)
+    expect(() => selectedIn(round, filter)).toThrow(`${word} stands for 2 groups`)
+    expect(select([own, other], { only: [own.group], exclude: [] })).toEqual([own])
+  })
+
+  it('makes a backup and the archiver warn if it stands only for a group whose key they have', () =>
+    inShop(
+      (network) => ({ journal: joinJournal(network), notes: network.database('other').writer(Notes) }),
+      async (shop) => {
+        const [{ network, journal }] = shop.pods
+        const filter = { only: [], exclude: [journal.id.slice(0, 10)], secrets: [], groupSecrets: [secret] }
+        const archiver = await shop.follow(filter)
+        await archiver.saved()
+        const warnings = [...archiver.warnings]
+        using client = withMonitor(await shop.world.node('shop', { bootstrap: network.local.addresses }), silentLogger)
+        const onLeftOut = (title, reason) => warnings.push(`${title}: ${reason}`)
+        await saveCollections(client, { ...filter, signal: new AbortController().signal, onProgress() {}, onCopied() {}, onLeftOut })
+        expect(warnings).toEqual(Array(2).fill(expect.stringMatching(/group journal: --exclude \w+ stands for it/)))
+      },
+      { replicas: 1 },
+    ))
 })

@@ -8,7 +8,7 @@ import { firstOf } from '../collections/copy.ts'
 import { isWrongKey, retryEarlyTicket } from '../collections/tickets.ts'
 import type { Failure } from './file.ts'
 import { type GroupOptions, membersOf, type OwnGroup } from './groups.ts'
-import { type Candidate, isExcludedBy, passes } from './selection.ts'
+import { type Candidate, type CollectionFilter, collectionTitle, isExcludedBy, passes } from './selection.ts'
 
 export interface KnownGroups {
   /** The open groups that hold no collection, selected or not. */
@@ -71,6 +71,20 @@ export function spareSecrets(
   if (secrets.every((secret) => spare.has(secret))) return titles.map((title) => ({ title, reason: NO_COLLECTION }))
   for (const title of titles) onLeftOut?.(`the data of ${title}`, NO_COLLECTION)
   return []
+}
+
+/**
+ * Returns the candidates that an id in `exclude` leaves out, although their key was passed. That id may come from the
+ * advice about another node's group, which has chosen an id that begins alike and has since left.
+ */
+export function excludedById({ keyHolders }: NetworkClient, candidates: readonly Candidate[], { exclude }: CollectionFilter): Failure[] {
+  const ids = exclude.filter((word) => /^[\da-f]{8,}$/.test(word))
+  return candidates.flatMap((each) => {
+    const word = keyHolders.isProved(each.group) ? ids.find((id) => isExcludedBy(each, id)) : undefined
+    return word === undefined
+      ? []
+      : { title: collectionTitle(each), reason: `--exclude ${word} stands for it, although you have passed its key` }
+  })
 }
 
 /** Counts the words that match nothing. Each may exclude a group that is down, and so accounts for one key. */

@@ -32,6 +32,7 @@ export function select<T extends Candidate>(candidates: readonly T[], { only, ex
     const known = candidates.map(({ name }) => name)
     throw new MosaikError('ERR_NOT_FOUND', `--only: there is no collection ${quoted(unknown)}${suggestNames(unknown, known)}`)
   }
+  assertDistinctIds(candidates, { only, exclude })
   for (const word of [...only.filter((each) => !isId(each)), ...exclude]) {
     const groups = new Set(candidates.flatMap(({ id, group }) => (word.length >= MIN_PREFIX && id?.startsWith(word) ? group : [])))
     if (groups.size > 1)
@@ -44,6 +45,20 @@ export function select<T extends Candidate>(candidates: readonly T[], { only, ex
     throw invalidOption(`${name} names both a database and a collection; write ${name}/ for the database, or /${name} for the collection`)
   }
   return candidates.filter((each) => passes(each, { only, exclude }))
+}
+
+/** Throws if a word that begins one group's id also stands for another group. A modified node can choose such an id for its own. */
+export function assertDistinctIds(candidates: readonly Candidate[], { only, exclude }: CollectionFilter): void {
+  for (const word of [...only.filter((each) => !isId(each)), ...exclude]) {
+    if (word.length < MIN_PREFIX || !candidates.some(({ group }) => group.startsWith(word))) continue
+    const groups = Map.groupBy(
+      candidates.filter((each) => isExcludedBy(each, word)),
+      ({ group }) => group,
+    )
+    if (groups.size < 2) continue
+    const lines = Array.from(groups, ([group, [first]]) => `\n  ${group}: ${collectionTitle(first as Candidate)}`).join('')
+    throw invalidOption(`${sanitize(word)} stands for ${groups.size} groups; pass --only the full ids of the groups that you want:${lines}`)
+  }
 }
 
 export function passes(candidate: Candidate, { only, exclude }: CollectionFilter): boolean {

@@ -9,7 +9,7 @@ import type { CollectionState, GroupState, Overview } from '../../../monitor/ind
 import { type AbsentGroup, absentGroups } from '../../backup/absent.ts'
 import { isSavedKind } from '../../backup/file.ts'
 import { isOnDisk, membersOf, type OwnGroup, ownGroups, whyNoMember } from '../../backup/groups.ts'
-import { spareKeys } from '../../backup/keys.ts'
+import { excludedById, spareKeys } from '../../backup/keys.ts'
 import { selectability, unreported } from '../../backup/save.ts'
 import { UNREPORTED } from '../../backup/saver.ts'
 import { type Candidate, type CollectionFilter, collectionTitle, isExcludedBy, matches, passes, select } from '../../backup/selection.ts'
@@ -109,6 +109,9 @@ export class GroupFinder {
       ...partly.map(
         (each) =>
           `the directory gets the whole ${collectionTitle(each)}, since its collections share one log; the selection applies to the files of "mosaik history"`,
+      ),
+      ...excludedById(this.#client, [...described, ...own], this.#options).map(
+        ({ title, reason }) => `the archiver leaves out ${title}: ${reason}`,
       ),
       ...spare.map(({ title }) => `${title} belongs to no running group; the archiver follows its group once that appears`),
     ]

@@ -1,6 +1,6 @@
 /** Decides which groups can be restored at a round. A round at which all selected groups can is a *moment*. */
 import { oneLine } from '../../../terminal/text.ts'
-import { type Candidate, type CollectionFilter, collectionTitle, matches, passes } from '../../backup/selection.ts'
+import { assertDistinctIds, type Candidate, type CollectionFilter, collectionTitle, matches, passes } from '../../backup/selection.ts'
 import type { Base } from '../wire/base.ts'
 import type { GroupRound, Part, Round } from '../wire/rounds.ts'
 
@@ -39,6 +39,10 @@ export function describeMissing({ subject, problem }: Missing): string {
 
 /** Returns the groups of a round that a filter selects. A word of `only` that names no group may name a collection of any database. */
 export function selectedIn({ groups }: Round, filter: CollectionFilter): GroupRound[] {
+  assertDistinctIds(
+    groups.map(({ subject }) => subject),
+    filter,
+  )
   const mayNameCollection = filter.only.some((word) => !groups.some(({ subject }) => matches(subject, word)))
   const forDatabases = mayNameCollection ? { ...filter, only: [] } : filter
   return groups.filter(({ subject }) => passes(subject, subject.kind === 'database' ? forDatabases : filter))
