@@ -8,7 +8,7 @@ import { keptFile, ledger, NAMES, startProgram } from './program.ts'
 
 const PARTS = ['snapshot', 'tail']
 
-it.each(['0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0', '0.14.0'])(
+it.each(['0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0', '0.14.0', '0.15.0'])(
   'an unchanged program of %s keeps its group ids, and opens its stores whole',
   { tags: ['slow'] },
   async (version) => {
@@ -39,7 +39,7 @@ it.each(['0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0', '0.1
   },
 )
 
-it.each(['0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0', '0.14.0'])(
+it.each(['0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0', '0.14.0', '0.15.0'])(
   'a group starts from a backup of %s, with its rules',
   async (version) => {
     await using world = simWorld({ seed: 1 })

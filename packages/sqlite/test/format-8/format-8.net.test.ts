@@ -15,6 +15,7 @@ const RELEASES = [
   { version: '0.12.0', format: 10, levels: [5, 5, 3] },
   { version: '0.13.0', format: 10, levels: [5, 5, 3] },
   { version: '0.14.0', format: 11, levels: [6, 6, 3] },
+  { version: '0.15.0', format: 12, levels: [7, 7, 3] },
 ]
 
 function unpack({ version, format }) {

@@ -1,5 +1,6 @@
 /**
- * Writes the stores of formats 8 to 11. DIST is the directory `dist` of an installed release from 0.10.0 on.
+ * Writes the stores of formats 8 to 12. DIST is the directory `dist` of an installed release from 0.10.0 on.
+ * Run it on an idle host: the last writes must end within 1.5 s, or a checkpoint takes them, and the test refuses the stores.
  *
  *     node make.ts DIST FILE.json
  */

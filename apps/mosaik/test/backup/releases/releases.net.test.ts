@@ -9,6 +9,7 @@ import { KEY, startShop } from './shop.ts'
 it.each([
   ['0.13.0', ['0.13.0.backup', '0.13.0-sql.backup']],
   ['0.14.0', ['0.14.0.backup']],
+  ['0.15.0', ['0.15.0.backup']],
 ])('restores all that release %s has saved', async (_, files) => {
   const { network, prices, mails, events, sql } = await startShop({ ...node, ...sqlite }, temporary())
   await using started = new AsyncDisposableStack()
@@ -26,9 +27,9 @@ it.each([
   expect((await sql.execute('SELECT item FROM orders')).rows.map(({ item }) => item)).toEqual(['hat'])
 })
 
-it('extracts the SQLite database of release 0.14.0 with a checksum', async () => {
+it.each(['0.14.0', '0.15.0'])('extracts the SQLite database of release %s with a checksum', async (version) => {
   const to = join(temporary(), 'shop.db')
-  await typed(['restore', join(import.meta.dirname, '0.14.0.backup'), '--extract', to], { network: 'shop' })
+  await typed(['restore', join(import.meta.dirname, `${version}.backup`), '--extract', to], { network: 'shop' })
   expect(await typed(['restore', to, '--check'], { network: 'shop' })).toMatchObject([{ isVerified: true }])
   expect(contents(to).orders).toMatchObject([{ item: 'hat' }])
 })
