@@ -190,6 +190,24 @@ it('two members that meet damage wait for the whole one, also while it is away a
   expect(followers.map(({ file }) => file.installs)).toEqual([1, 1])
 })
 
+it('members that wait at an entry for a voter of another lineage report their conflict with it', { tags: ['slow'] }, async () => {
+  const { cluster, leader, followers, write } = await start({ quorum: 1 })
+  const [loner, other] = followers
+  const heal = cluster.partition(loner)
+  for (const { file } of [leader, other]) Object.assign(file, { damage: 'apply', isStale: true })
+  leader.group.execute('held').catch(() => {})
+  await cluster.pass('3s')
+  await cluster.run(loner.group.recover())
+  await write(loner, 3)
+  heal()
+  await cluster.pass('10s')
+  const both = /is in conflict.*To choose.*meets damage in its state/
+  for (const { group, groups } of [leader, other]) {
+    expect(group.status().missing).toMatch(both)
+    expect(groups.unready()[0].reason).toMatch(both)
+  }
+})
+
 it('a query that meets damage in a file that passes its check fails alone', { tags: ['slow'] }, async () => {
   const { cluster, leader, followers, logged } = await start()
   const [{ file, group, groups }] = followers

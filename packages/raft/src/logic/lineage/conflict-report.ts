@@ -4,7 +4,7 @@ import type { State } from '../state.ts'
 import type { LineageId } from '../types.ts'
 import { describeLineage, isRefusedBy, peersIn, type OtherLineage } from './conflict.ts'
 import { forkPolicyOf } from './fork-policy.ts'
-import { isStandingApart } from './give-way.ts'
+import { explainMembersApart, explainRefusedLineage, isStandingApart } from './give-way.ts'
 import type { LineageContents } from './lineage.ts'
 import { hasGivenUp, isForced } from './origin.ts'
 import { contentsOf } from './summary.ts'
@@ -44,6 +44,11 @@ export function explainConflict(s: Readonly<State>): string | undefined {
   const hasRecovery = others.some((other) => hasGivenUp(other, own) || hasGivenUp(own, other))
   const doubt = hasRecovery ? ' The extra commands of the side that recover() gave up may never have been acknowledged.' : ''
   return `this member keeps its Raft log (lineage), which is in conflict with another one: each may have commands that the other lacks. ${sides.join(' ')}${doubt} ${CHOICE}`
+}
+
+/** Describes a lineage that neither joins this one nor can be joined, under any policy for forks. */
+export function explainStandoff(s: Readonly<State>): string | undefined {
+  return explainConflict(s) ?? explainRefusedLineage(s) ?? explainMembersApart(s)
 }
 
 function lineagesInConflict(s: Readonly<State>): OtherLineage[] {
