@@ -190,6 +190,48 @@ it('two members that meet damage wait for the whole one, also while it is away a
   expect(followers.map(({ file }) => file.installs)).toEqual([1, 1])
 })
 
+/** Returns a group with three replicas, of which only the leader is left as a voter. */
+async function shrunk() {
+  const started = await start({ quorum: 1, resubmit: true })
+  const { cluster, leader, followers } = started
+  for (const follower of followers) await cluster.run(cluster.leave(follower))
+  await cluster.pass('3s')
+  expect(leader.group.status().members).toHaveLength(1)
+  return started
+}
+
+it('a damaged member fails no command that a replica applies when it returns', { tags: ['slow'] }, async () => {
+  const { cluster, leader, followers } = await shrunk()
+  leader.file.damage = 'apply'
+  const call = leader.group.execute('waits', { timeout: '1m' }).catch((error) => error)
+  await cluster.pass('3s')
+  expect(leader.groups.unready()[0].reason).toContain('all 3 replicas have met the damage too')
+  for (const follower of followers) await cluster.restart(follower)
+  expect(await cluster.run(call)).toMatchObject({ reply: 4 })
+})
+
+it('a command that meets a malformed state in a whole file fails without the replicas that have left', { tags: ['slow'] }, async () => {
+  const { cluster, leader } = await shrunk()
+  Object.assign(leader.file, { damage: 'apply', isStale: true })
+  await expect(cluster.run(leader.group.execute('here'))).rejects.toMatchObject({ code: 'ERR_HANDLER_FAILED' })
+})
+
+it('MOSAIK_REJECT_ENTRY needs no replica that has left', { tags: ['slow'] }, async () => {
+  const { cluster, leader } = await shrunk()
+  const { file } = leader
+  file.damage = 'apply'
+  leader.group.execute('rejected').catch(() => {})
+  await cluster.pass('3s')
+  const [, reject] = /the entry ([\w-]+) meets damage/.exec(leader.groups.unready()[0].reason)
+  await cluster.run(leader.groups.close())
+  const groups = createGroups(leader.discovery, { reject })
+  const storage = fileLog('/log', { disk: leader.disk.mount() })
+  const options = { storage, replicas: 3, quorum: 1, resubmit: true, consensus: 'fast' }
+  const group = groups.join({ key: groupKey('simulated group'), machine: journal(file), ...options })
+  expect((await cluster.run(group.execute('elsewhere'))).reply).toBe(4)
+  await cluster.run(groups.close())
+})
+
 it('members that wait at an entry for a voter of another lineage report their conflict with it', { tags: ['slow'] }, async () => {
   const { cluster, leader, followers, write } = await start({ quorum: 1 })
   const [loner, other] = followers
