@@ -50,7 +50,12 @@ export class DiskFaults implements DiskSurroundings {
   opening(view: CheckpointView): CheckpointView | Promise<CheckpointView> {
     if (this.#draw.chance(0.7)) return view
     this.#sim.tally('slow views')
-    return new Promise((resolve) => void this.#run.proc.endpoint.clock.after(this.#draw.around(200), () => resolve(view)))
+    const { proc } = this.#run
+    return new Promise((resolve) => {
+      proc.endpoint.clock.after(this.#draw.around(200), () => resolve(view))
+      // That timer ends with the endpoint, and a member can close only a view that it has received.
+      void proc.over.then(() => proc.state === 'left' && resolve(view))
+    })
   }
 
   damaged(): Error {
