@@ -32,7 +32,12 @@ export interface BadDayHooks {
     | { releaseOf(machine: MemberMachine): Release; onMigrating(run: RegisterRun): void; onFailed(run: RegisterRun): void }
     | undefined
   readonly stuckEntry:
-    | { readonly reject: string | undefined; readonly hasStruck: boolean; onApplying(run: RegisterRun, index: number): void }
+    | {
+        readonly reject: string | undefined
+        readonly hasStruck: boolean
+        onApplying(run: RegisterRun, index: number): void
+        beforeRunningAlone(run: RegisterRun): void
+      }
     | undefined
 }
 

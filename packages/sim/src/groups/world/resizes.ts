@@ -50,6 +50,7 @@ export class Resizes {
     )
     if (survivor === undefined) return
     await this.#park(this.#machines.filter((machine) => machine !== survivor.machine))
+    for (const run of sim.runsIn(survivor)) sim.badDays?.stuckEntry?.beforeRunningAlone(run)
     await this.#start([survivor.machine], { replicas: 1 })
     await elapse(sim, 600)
     if (!this.#draw.chance(0.85)) return

@@ -56,6 +56,17 @@ export class StuckEntry {
     throw new InjectedError('the command has ended the process')
   }
 
+  /**
+   * Called before the operator restarts a member without the others. If it has yet to fetch their checkpoint, it would reject an entry
+   * that they have applied. So the operator removes the variable, as the manual advises, and gives the victim more memory.
+   */
+  beforeRunningAlone({ file }: RegisterRun): void {
+    if (this.#victim === undefined || this.reject === undefined || (file.saved?.state.index ?? 0) >= (this.#entry?.index ?? 0)) return
+    this.#sim.log('remove MOSAIK_REJECT_ENTRY')
+    this.reject = undefined
+    this.#isLifted = true
+  }
+
   #isFatal({ proc }: RegisterRun, entry: SeenEntry | undefined): boolean {
     return entry !== undefined && entry === this.#entry && !this.#isLifted && (this.#victim ?? proc.machine) === proc.machine
   }
