@@ -22,6 +22,21 @@ export function noticesOf({ notices, nodes, streams }: PageState): readonly Aler
   return [...notices, ...nodeNotices, ...streamNotices]
 }
 
+/** Returns the text for a page without notices. It claims nothing about jobs that the nodes do not report. */
+export function allClearText({ collections, omitted }: PageState): string {
+  const hidden = collections.filter(({ kind, details }) => kind === 'work-queue' && details?.jobs === undefined).length
+  const unseen = [
+    ...(hidden > 0 ? [`${plural(hidden, 'queue')} with a secret or tickets`] : []),
+    ...(omitted.collections > 0 ? [plural(omitted.collections, 'unlisted collection')] : []),
+  ]
+  if (unseen.length === 0)
+    return 'Nothing. Every group may lose a member, no stream loses items, no function is failing, and no job has failed.'
+  return (
+    'Nothing that this page can see. Every group may lose a member, no stream loses items, and no function is failing. ' +
+    `Failed jobs are not visible in ${unseen.join(', or in ')}. To check a queue, run "mosaik jobs NAME counts".`
+  )
+}
+
 /** Whether anything is wrong or in doubt. Nothing on the page is green then, so that no glance can take it for healthy. */
 export function isAiling(page: PageState): boolean {
   return page.nodes.every(isDown) || noticesOf(page).length > 0 || page.groups.some((group) => groupStatus(group).tone !== 'good')

@@ -3,7 +3,7 @@ import type { Alert } from '../src/monitor/alerts.ts'
 import type { PageState } from '../src/ui/types.ts'
 import { formatDuration } from '../src/terminal/units.ts'
 import { isDown } from './health.ts'
-import { noticesOf } from './notices.ts'
+import { allClearText, noticesOf } from './notices.ts'
 import { Rates } from './rates.tsx'
 import { DetailsLink } from './parts.tsx'
 import { TimelineList } from './timeline.tsx'
@@ -56,9 +56,7 @@ function Notices({ page, isOld }: NowProps): VNode {
         </p>
       )}
       {isOld && <p class="empty">This may have changed, because the data is old.</p>}
-      {notices.length === 0 && !isDeserted && !isOld && (
-        <p class="well">Nothing. Every group may lose a member, no stream loses items, no function is failing, and no job has failed.</p>
-      )}
+      {notices.length === 0 && !isDeserted && !isOld && <p class="well">{allClearText(page)}</p>}
       <ul>
         {notices.map(({ severity, about, title, text }, i) => (
           <li key={keyOf(notices, i)} class={severity}>

@@ -3,6 +3,7 @@ import { Option, type Run } from '@mosaik/cli'
 import { systemDisk } from '@mosaik/core/system'
 import { connectToNetwork } from '../connect.ts'
 import { runArchiver } from '../data/history/driver/archiver.ts'
+import { MOMENT_MS } from '../data/history/logic/moments.ts'
 import { invalidOption } from '../errors.ts'
 import { createScreen } from '../terminal/screen.ts'
 import { sanitize } from '../terminal/text.ts'
@@ -13,6 +14,7 @@ const DAY_MS = 86_400_000
 const DEFAULTS = { keep: 7 * DAY_MS, baseEvery: DAY_MS }
 /** A shorter time would keep the replicas busy with copies, ms. */
 const MIN_MS = 1_000
+const GAP_REMAINS = `the seconds in which it was not saved remain a gap, which "mosaik history" lists if it exceeds ${MOMENT_MS / 1_000} s`
 
 export interface FollowFlags {
   readonly follow?: boolean
@@ -38,8 +40,9 @@ export async function follow(run: Run<SharedFlags & FollowFlags>): Promise<void>
   const screen = createScreen(output, options)
   using client = await connectToNetwork(run, 'acting')
   const keys = { secrets: options.collectionSecret, groupSecrets: options.groupSecret }
-  const onSaved = (title: string): void => {
-    screen.note(`the ${title} is saved to ${sanitize(directory)} every second`)
+  const onSaved = (title: string, isAfterGap: boolean): void => {
+    const gap = isAfterGap ? `; ${GAP_REMAINS}` : ''
+    screen.note(`the ${title} is saved to ${sanitize(directory)} every second${gap}`)
     output.value({ saved: title })
   }
   await runArchiver(client, { disk: systemDisk, directory, only, exclude, ...keys, keep, baseEvery, signal, onSaved })

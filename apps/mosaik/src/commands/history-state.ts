@@ -61,7 +61,10 @@ export async function writeState(run: Run, history: History, { at, out, machines
 }
 
 function describe({ title, entries, index, verifiedAt }: Replayed): string {
-  const check = verifiedAt === undefined ? 'the replicas have agreed on no root since the base' : `equal to the replicas at #${verifiedAt}`
+  const check =
+    verifiedAt === undefined
+      ? 'not compared with the replicas, since they have not hashed their state in that span, which is normal after few writes'
+      : `equal to the replicas at #${verifiedAt}`
   return `${title}: ${plural(entries, 'entry', 'entries')} replayed up to #${index}; ${check}`
 }
 

@@ -321,7 +321,11 @@ function reports(
     },
     onRestored: (each, { written, removed, differing, hasOtherOptions }, expired, age) => {
       const leftOut = expired === 0 ? '' : `, ${formatCount(expired)} expired`
-      progress.finish(each, `${formatCount(written)} written, ${formatCount(removed)} removed${leftOut}`)
+      const isRefilled = (each.kind === 'work-queue' || each.kind === 'topic') && removed > 0
+      const counts = isRefilled
+        ? `emptied (${formatCount(removed)} removed) and then refilled (${formatCount(written)} written)`
+        : `${formatCount(written)} written, ${formatCount(removed)} removed`
+      progress.finish(each, counts + leftOut)
       output.value({ ...factsOf(each), written, removed, differing, expired, age })
       if (hasOtherOptions)
         logger.warn(

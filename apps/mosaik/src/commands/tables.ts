@@ -184,6 +184,8 @@ export function collectionRows({ collections, groups }: Overview): readonly Row[
     const state = health === 'at-risk' ? 'at risk' : health
     const options = [
       ...(collection.database === undefined ? [] : [`database ${nameOrId(collection.database)}`]),
+      // Backups and logs name such a database or standalone collection by the id of its group.
+      ...(collection.database === undefined && collection.name === undefined ? [`group ${nameOrId({ name: undefined, id: group })}`] : []),
       ...flat(definition.options),
       ...(definition.hasSecret ? ['secret'] : []),
       ...(definition.validators > 0 ? ['tickets'] : []),

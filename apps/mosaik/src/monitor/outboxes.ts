@@ -8,13 +8,13 @@ const LATE_MS = 30_000
 /** Finds the rows of outboxes that are late or were rejected. Only the nodes that have an outbox open report it. */
 export function outboxFindings(nodes: readonly Pick<NodeState, 'report'>[]): readonly Finding[] {
   const check = 'outboxes'
-  const reported = nodes
+  const all = nodes
     .flatMap(({ report }) => [...(report?.databases ?? []), ...(report?.clientOf ?? [])])
     .flatMap(({ collections }) => collections)
-    .flatMap(({ group, id, name, details }) => {
-      const backlog = details?.queue?.outbox
-      return backlog === undefined ? [] : { key: group + id, title: name ?? shortId(id), ...backlog }
-    })
+  const reported = all.flatMap(({ group, id, name, details }) => {
+    const backlog = details?.queue?.outbox
+    return backlog === undefined ? [] : { key: group + id, title: name ?? shortId(id), ...backlog }
+  })
   const outboxes = [...Map.groupBy(reported, ({ key }) => key).values()]
   const findings = outboxes.flatMap((views) => {
     const late = views.find(({ waitMs }) => waitMs > LATE_MS)
@@ -37,5 +37,7 @@ export function outboxFindings(nodes: readonly Pick<NodeState, 'report'>[]): rea
     return found
   })
   if (findings.length > 0 || outboxes.length === 0) return findings
-  return [{ check, verdict: 'ok', text: 'no row is late or rejected' }]
+  const hasHidden = all.some(({ kind, definition }) => kind === 'work-queue' && (definition.hasSecret || definition.validators > 0))
+  const limit = hasHidden ? ', but the outbox of a queue with a secret or tickets is not visible' : ''
+  return [{ check, verdict: 'ok', text: `no row is late or rejected${limit}` }]
 }

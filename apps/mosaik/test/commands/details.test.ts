@@ -2,6 +2,8 @@ import { silentLogger, sleep } from '@mosaik/core'
 import { inspect } from '@mosaik/inspect'
 import { defineLocks, defineTopic, defineWorkQueue } from '@mosaik/node'
 import { expect, it } from 'vitest'
+import { allClearText } from '../../page/notices.ts'
+import { outboxFindings } from '../../src/monitor/outboxes.ts'
 import { FAST } from './collections.ts'
 import { Locks, mailsOn, Orders, ordersOn } from './coordination.ts'
 import { NETWORK } from './scene.ts'
@@ -51,9 +53,27 @@ it('a collection with a secret reports no details or errors of handlers, and ope
     expect(report.collections.map(({ details }) => details)).toEqual([undefined, undefined, undefined])
     for (const warning of ['job has failed', 'handler failed']) expect(JSON.stringify(report.warnings)).toContain(warning)
     expect(JSON.stringify(report)).not.toMatch(/private|vault|spool|diary|sesame/)
-    await expect(mosaik('jobs spool ls')).rejects.toThrow('has a secret')
+    await expect(mosaik('jobs spool ls')).rejects.toThrow('has a secret; pass it in MOSAIK_CLI_COLLECTION_SECRET')
     expect(await mosaik('locks vault ls --collection-secret sesame')).toMatchObject([{ lock: 'private' }])
   }))
+
+it('the live page and doctor claim nothing about the jobs that no node reports', () => {
+  const open = {
+    kind: 'work-queue',
+    definition: { validators: 0 },
+    details: { jobs: {}, queue: { outbox: { waitMs: 0, rejected: 0 } } },
+    name: 'mails',
+  }
+  const secret = { kind: 'work-queue', definition: { hasSecret: true } }
+  const onPage = (collections, unlisted = 0) => allClearText({ collections, omitted: { collections: unlisted } })
+  expect(onPage([open, { kind: 'map' }])).toContain('no job has failed')
+  expect(onPage([open, secret])).toContain('Failed jobs are not visible in 1 queue with a secret or tickets.')
+  expect(onPage([open], 2)).toContain('Failed jobs are not visible in 2 unlisted collections.')
+  expect(onPage([secret], 2)).not.toContain('no job has failed')
+  const inDoctor = (...collections) => outboxFindings([{ report: { databases: [{ collections }] } }])[0].text
+  expect(inDoctor(open)).toBe('no row is late or rejected')
+  expect(inDoctor(open, secret)).toContain('the outbox of a queue with a secret or tickets is not visible')
+})
 
 it('a node that withholds names reports only totals', () =>
   simulate(async ({ node }, world) => {

@@ -65,7 +65,8 @@ it('makes no replica keep its log while it hangs, and then reports a gap that he
       const values = network.database('shop').writer(defineMap('values'))
       const metric = (name) =>
         Number(new RegExp(`^mosaik_groups_${name}.* (\\S+)$`, 'm').exec(network.discovery.endpoint.metrics.text())[1])
-      const archiver = await shop.follow()
+      const afterGaps = []
+      const archiver = await shop.follow({ onSaved: (_, isAfterGap) => afterGaps.push(isAfterGap) })
       const before = await archiver.saved()
       shop.world.pause(archiver.network)
       const began = shop.world.now
@@ -84,6 +85,7 @@ it('makes no replica keep its log while it hangs, and then reports a gap that he
       expect([keysIn(await shop.stateAt(before.to)), keysIn(await shop.stateAt('latest'))]).toEqual([[], ['hat']])
       await expect(shop.stateAt(before.to + 8_000)).rejects.toThrow(/has no state of .*; the nearest moments are \S+ and \S+/)
       expect(await gapsOf(shop)).toHaveLength(1)
+      expect(afterGaps).toEqual([false, true])
     },
     ALONE,
   ))
@@ -315,7 +317,9 @@ it('explains a gap by its lasting reason', () =>
       await (await shop.follow()).saved()
       await shop.pods[0].network.database('vault', { secret: 'hush' }).writer(defineMap('gold')).set('bar', 1)
       await shop.wait(20_000)
-      expect(await gapsOf(shop)).toEqual([expect.stringMatching(/^database \w+: it has a secret; pass it with --collection-secret$/)])
+      expect(await gapsOf(shop)).toEqual([
+        expect.stringMatching(/^database \w+: it has a secret; pass it in MOSAIK_CLI_COLLECTION_SECRET or with --collection-secret$/),
+      ])
     },
     ALONE,
   ))

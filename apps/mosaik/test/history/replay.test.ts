@@ -75,7 +75,9 @@ it('replays standalone collections, and those with a secret or a capacity', () =
   })
   return inShop(open, async (shop) => {
     const [{ users, best, mails }] = shop.pods
-    await expect((await shop.follow()).done).rejects.toThrow('it has a secret; pass it with --collection-secret')
+    await expect((await shop.follow()).done).rejects.toThrow(
+      'it has a secret; pass it in MOSAIK_CLI_COLLECTION_SECRET or with --collection-secret',
+    )
     const archiver = await shop.follow({ secrets: ['other', 'hush'] })
     await archiver.saved()
     await Promise.all([users.set('ada', 1), mails.add('hello'), ...[1, 2, 3].map((n) => best.insert(n, `key ${n}`, n))])

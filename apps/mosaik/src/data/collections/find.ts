@@ -35,7 +35,8 @@ export function accessible(found: CollectionState, secret: string | undefined): 
   const { name = '', kind } = found
   const { hasSecret } = found.definition
   const title = `${kind} ${quoted(name)}`
-  if (hasSecret && secret === undefined) throw invalidOption(`the ${title} has a secret; pass it with --collection-secret`)
+  if (hasSecret && secret === undefined)
+    throw invalidOption(`the ${title} has a secret; pass it in MOSAIK_CLI_COLLECTION_SECRET or with --collection-secret`)
   if (!hasSecret && secret !== undefined) throw invalidOption(`the ${title} has no secret; leave out --collection-secret`)
   return found
 }

@@ -41,7 +41,7 @@ export function validatorsOf({ setup, network }: NetworkClient, found: Collectio
 /** Returns the error for a group id that differs from that of the running `noun`. */
 export function otherGroup(noun: string, { hasSecret, validators }: CollectionState['definition']): MosaikError {
   const causes = [
-    ...(hasSecret || validators === 0 ? ['another secret; pass it with --collection-secret'] : []),
+    ...(hasSecret || validators === 0 ? ['another secret; pass it in MOSAIK_CLI_COLLECTION_SECRET or with --collection-secret'] : []),
     ...(validators > 0 ? ['other ticket validators; set the same id on those of --setup, or the same options if they have none'] : []),
   ]
   return new MosaikError('ERR_NOT_ALLOWED', `the ${noun} has ${causes.join('. Or it has ')}`)

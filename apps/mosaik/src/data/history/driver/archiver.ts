@@ -30,8 +30,8 @@ export interface ArchiverOptions extends Place, FindOptions {
   /** Longest time between two bases of a group, ms. */
   readonly baseEvery: number
   readonly signal: AbortSignal
-  /** Called when a group has begun to be saved, or is saved again. */
-  readonly onSaved?: (title: string) => void
+  /** Called when a group has begun to be saved, or is saved again. `isAfterGap` is true if the last rounds have not saved it. */
+  readonly onSaved?: (title: string, isAfterGap: boolean) => void
   /** Called when a round is durable. */
   readonly onRound?: (round: Round) => void
 }
@@ -61,6 +61,8 @@ class Archiver implements AsyncDisposable {
   readonly #lastCopies = new Map<boolean, Promise<unknown>>()
   /** The warning that was last logged for each group, or undefined while it is saved. */
   readonly #reported = new Map<GroupId, string | undefined>()
+  /** The groups that have missed a round, for another reason than their first copy, since `onSaved` was last called for them. */
+  readonly #interrupted = new Set<GroupId>()
   /** The groups that the catalog had before the last poll. */
   #announced = new Set<GroupId>()
   /** The monotonic time of the next poll. It is infinite during one. */
@@ -251,13 +253,14 @@ class Archiver implements AsyncDisposable {
     const { copyFailure, damage } = this.#groups.get(subject.group) ?? {}
     const warning =
       problem === undefined ? copyFailure && `is saved, but its new copy has failed: ${copyFailure}` : `is not saved now: ${problem}`
+    if (problem !== undefined && problem !== FIRST_COPY) this.#interrupted.add(subject.group)
     // A group is not called saved before its files have passed their check.
     if (problem === undefined && (this.#checking !== undefined || damage !== undefined)) return
     const isNews = !this.#reported.has(subject.group) || this.#reported.get(subject.group) !== warning
     this.#reported.set(subject.group, warning)
     // `onDamage` has warned of the damage already.
     if (!isNews || problem === FIRST_COPY || (damage !== undefined && problem === damage)) return
-    if (warning === undefined) this.#options.onSaved?.(title)
+    if (warning === undefined) this.#options.onSaved?.(title, this.#interrupted.delete(subject.group))
     else this.#client.logger.warn('the %s %s', title, oneLine(warning))
   }
 }

@@ -70,7 +70,7 @@ export class GroupAccess {
     const advice =
       subject.kind === 'group'
         ? 'key; pass --group-secret with the text that its members pass to groupKey()'
-        : 'secret; pass it with --collection-secret'
+        : 'secret; pass it in MOSAIK_CLI_COLLECTION_SECRET or with --collection-secret'
     throw new MosaikError('ERR_NOT_ALLOWED', `it has ${which} ${advice}`, { value: 'InvalidProof' })
   }
 }
