@@ -9,7 +9,7 @@ case "$*" in
 esac
 if [ "$(id -u)" = 0 ]; then
   apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends iproute2 nftables chromium sqlite3 $emulator >/dev/null
+  DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends iproute2 nftables chromium sqlite3 curl $emulator >/dev/null
 fi
 "$(dirname "$0")/toolchains.sh" "$@"
 if [ -n "$emulator" ]; then

@@ -121,6 +121,21 @@ export const COMMANDS: readonly Command[] = [
     elsewhere:
       "the workspace lacks drizzle-kit and Python's client, so the tutorial's test takes these steps with libSQL's client for Node",
   })),
+  ...[
+    'export MOSAIK_NETWORK_ID=shop MOSAIK_BOOTSTRAP=<address> MOSAIK_NETWORK_SECRET=<network secret>',
+    'export MOSAIK_CLI_GROUP_SECRET=<first read key> MOSAIK_CLI_COLLECTION_SECRET=<second read key>',
+    ...[
+      'read-key',
+      'read-key shop',
+      'map status export',
+      'jobs mails counts',
+      'history archive --at <that time> --only shop --out before.gz',
+      ...['serve shop', 'restore before.gz', 'map status export old.jsonl'].map((verb) => `${verb} --network-id scratch`),
+      'map status import lost.jsonl --network-id shop',
+    ].map((verb) => `npx mosaik ${verb}`),
+    `grep '"key":"order-7"' old.jsonl > lost.jsonl`,
+    `curl -sS http://127.0.0.1:8083/v2/pipeline -H "Authorization: Bearer $MOSAIK_SQL_TOKEN" --json '{"requests":[{"type":"execute","stmt":{"sql":"SELECT item FROM orders"}},{"type":"close"}]}'`,
+  ].map((command) => ({ command, elsewhere: 'examples/secrets.process.test.ts' })),
   { command: 'npm install drizzle-orm @libsql/client fastify', elsewhere: 'the workspace has these packages' },
   ...['npm install --save-dev drizzle-kit', 'npx drizzle-kit generate --dialect sqlite --schema schema.ts --name shop'].map((command) => ({
     command,
@@ -193,9 +208,9 @@ export const COMMANDS: readonly Command[] = [
     ends: true,
   },
   {
-    command: 'npx -y pnpm@12 mosaik ui --network-id my-app',
+    command: 'npx mosaik ui --network-id my-app',
     before: 'npx -y pnpm@12 bootstrap --network-id my-app',
-    smaller: [['ui', 'ui --port 0']],
+    smaller: [['npx mosaik ui', 'npx -y pnpm@12 mosaik ui --port 0']],
     prints: /^open http:\/\/127\.0\.0\.1:\d+\/#token=\S+$/m,
   },
   { command: 'npx mosaik context save my-app --network-id my-app', elsewhere: 'apps/mosaik/test/pure.test.ts' },
