@@ -318,8 +318,9 @@ async function crashingJob(stage: Stage): Promise<void> {
   anyOf(stage, service.running)
     .tasks.add({ ms: 60_000, crashes: true }, { id, attempts: 3 })
     .catch(() => {})
-  const hasFailed = (): boolean =>
-    service.running.length === service.replicas.length && service.running.every(({ process }) => process.tasks.get(id)?.state === 'failed')
+  // A database refuses local reads until its restarted node has caught up.
+  const showsFailure = ({ process }: RunningReplica): boolean => process.network.isReady && process.tasks.get(id)?.state === 'failed'
+  const hasFailed = (): boolean => service.running.length === service.replicas.length && service.running.every(showsFailure)
   await run.reach('jobs-move', 3 * (backoffMs + TAKEOVER_MS), () =>
     hasFailed() ? undefined : `the job has started on ${service.starts.get(id)?.join(', ')}`,
   )
