@@ -38,6 +38,7 @@ export async function runDistancesSeed(seed: string, options: RunOptions = {}): 
 interface Site {
   readonly network: Network
   readonly visits: MapWriter<string, number>
+  readonly hasDisk: boolean
 }
 
 class DistancesRun extends RuledRun<keyof typeof RULES, never> {
@@ -89,7 +90,7 @@ class DistancesRun extends RuledRun<keyof typeof RULES, never> {
     })
     this.log(`start ${name} (${network.local.id.slice(-6)}) ${disk ? 'on disk' : 'in memory'}`)
     this.networks.push(network)
-    this.#sites.push({ network, visits: network.database('shop').writer(Visits) })
+    this.#sites.push({ network, visits: network.database('shop').writer(Visits), hasDisk: disk !== false })
   }
 
   #awaitReady(): Promise<void> {
@@ -115,7 +116,9 @@ class DistancesRun extends RuledRun<keyof typeof RULES, never> {
     this.world.resume(leader.network)
     await this.pass(this.#draw.int(3_000, 4_000))
     if (group.term !== term) this.violate('blocked-leaders-stay', `the term has risen from ${term} to ${group.term}`)
-    if (this.#sites.length < 3) return
+    // The only disk of a group without `replicas` votes alone, so writes wait for it (docs/reference/partitions.md#members).
+    const isOnlyDisk = this.#sites.every((site) => site.hasDisk === (site === leader))
+    if (this.#sites.length < 3 || isOnlyDisk) return
     if (this.plan.isBusy) await this.#write(30)
     this.log('the leader vanishes')
     this.world.vanish(leader.network)
