@@ -100,6 +100,55 @@ it('three voters do not promote a learner that has just died, so they outlive th
   expect(cluster.leader()?.core.state.peers.get('D')?.isPromotionDue).toBe(true)
 })
 
+describe('a sole voter that replaces a voter', () => {
+  const timing = { newcomerDelay: 10_000 }
+  const inMemory = { durable: false, timing }
+
+  /** Returns a group whose second voter has left, and in which one learner waits for a second newcomer. */
+  function withVacancy(voters: string, learner: string): Cluster {
+    const cluster = existing(voters, { timing })
+    cluster.step(cluster.node(voters[1] as string), { type: 'close' })
+    cluster.tick(500)
+    cluster.crash(voters[1] as string)
+    cluster.add(learner, inMemory)
+    cluster.tick(1_000)
+    expect(votersOf(cluster)).toBe(`${voters[0]}: ${voters[0]}`)
+    return cluster
+  }
+
+  it('does not promote a learner that has just died, so it keeps writing', () => {
+    const cluster = withVacancy('ab', 'c')
+    cluster.blocked.add('a>c').add('c>a')
+    cluster.add('d', inMemory)
+    cluster.tick(100)
+    cluster.propose('a', 'x')
+    cluster.tick(3_000)
+    expect(votersOf(cluster)).toMatch(/^a: ad?$/)
+    expect(cluster.node('a').applied.map(({ text }) => text)).toEqual(['x'])
+  })
+
+  it('promotes learners that respond without waiting for the next heartbeat', () => {
+    const cluster = withVacancy('ab', 'c')
+    cluster.add('d', inMemory)
+    cluster.stabilize()
+    expect(votersOf(cluster)).toBe('a: acd')
+  })
+
+  it('keeps its second voter while the third member acknowledges later', () => {
+    const cluster = withVacancy('AB', 'd')
+    const seen: string[] = []
+    cluster.add('c', inMemory)
+    for (let ms = 0; ms < 5_000; ms += 50) {
+      for (const node of cluster.live) cluster.pass(node, 50)
+      for (let packets = cluster.discard(() => true); packets.length > 0; packets = cluster.discard(({ from }) => from !== 'd')) {
+        for (const packet of packets) cluster.deliver(packet)
+        if (seen.at(-1) !== votersOf(cluster)) seen.push(votersOf(cluster))
+      }
+    }
+    expect(seen).toEqual(['A: A', 'A: Ac', 'A: Acd'])
+  })
+})
+
 describe('a leader that leaves alone', () => {
   const timing = { newcomerDelay: 10_000 }
 

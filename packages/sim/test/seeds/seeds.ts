@@ -22,7 +22,7 @@ const REGRESSIONS: Partial<Record<WorldName, number[]>> = {
   locks: [5243],
   topic: [5001, 7153],
   functions: [456],
-  operations: [1034, 1318, 2783, 2893, 3491, 4788, 5582, 6506, 30036],
+  operations: [1034, 1318, 2783, 2893, 3491, 4788, 5582, 6506, 9496, 9501, 30036],
   releases: [108, 115, 120, 182, 316, 702, 825, 5003, 6030, 7159],
 }
 /** A seed of each scenario that the others lack. The campaign plays the seeds of the mutations instead. */

@@ -82,14 +82,16 @@ export function areAllVoters(s: State): boolean {
  */
 function learnerToProbe(s: State, next: Configuration): Peer | undefined {
   const { configuration } = s.log
-  const isUrgent = configuration.voters.length === 1 ? isInTransition(s) : isAnyoneLeaving(s)
-  if (majorityOf(next) <= majorityOf(configuration) || s.isQuiescent || isUrgent) return undefined
+  if (majorityOf(next) <= majorityOf(configuration) || s.isQuiescent || isAnyoneLeaving(s)) return undefined
   return s.peers.values().find(({ id }) => isVoter(next, id) && !isVoter(configuration, id))
 }
 
-/** Has the learner's next heartbeat response trigger a review. At a sole voter, every response does. */
+/**
+ * Has the learner's next heartbeat response trigger a review. At a sole voter, every response does, so it sends an extra
+ * heartbeat only while it replaces a voter.
+ */
 function probeLearner(s: State, learner: Peer): void {
-  if (learner.isPromotionDue || s.log.configuration.voters.length === 1) return
+  if (learner.isPromotionDue || (s.log.configuration.voters.length === 1 && !isInTransition(s))) return
   learner.isPromotionDue = true
   sendHeartbeats(s)
 }
