@@ -22,17 +22,19 @@ interface ProofRequest {
   readonly candidates: KeyCandidates
   readonly signal: AbortSignal
   readonly onProved: (group: GroupId, key: GroupKey) => void
+  readonly onUnanswered: () => void
 }
 
 /**
  * Returns the groups for which `peer` proves one of the keys, each with that key. A peer that fails or stays silent proves
- * nothing. Rejects only with the signal's reason.
+ * nothing, and `onUnanswered` is then called, unless that peer runs 0.14. Rejects only with the signal's reason.
  */
 export async function keysHeldBy(
   endpoint: Endpoint,
   peer: PeerId,
   all: KeyCandidates,
   signal: AbortSignal,
+  onUnanswered: () => void = () => {},
 ): Promise<Map<GroupId, GroupKey>> {
   const proofs = remembered.getOrInsertComputed(endpoint, () => new Set())
   const nameOf = (group: GroupId, key: GroupKey): string => `${peer} ${group} ${hashOfKey(key)}`
@@ -49,7 +51,7 @@ export async function keysHeldBy(
     if (proofs.size >= MAX_REMEMBERED) proofs.delete(proofs.values().next().value as string)
     proofs.add(nameOf(group, key))
   }
-  await ask({ endpoint, peer, candidates, signal, onProved }).catch((error: Error) => {
+  await ask({ endpoint, peer, candidates, signal, onProved, onUnanswered }).catch((error: Error) => {
     signal.throwIfAborted()
     endpoint.logger.info('%s has not proved the keys of its groups: %s', peer, error.message)
   })
@@ -78,8 +80,9 @@ async function ask(request: ProofRequest): Promise<void> {
   try {
     await deadline(request.endpoint.clock, PROOF_MS, (signal) => checkSignatures({ ...request, signal }), late, { signal: request.signal })
   } catch (error) {
-    if (((error as Error).cause as Error | undefined)?.name !== 'UnsupportedProtocolError') throw error
-    await askPreviousRelease(request)
+    if (((error as Error).cause as Error | undefined)?.name === 'UnsupportedProtocolError') return await askPreviousRelease(request)
+    request.onUnanswered()
+    throw error
   }
 }
 

@@ -7,7 +7,7 @@ import { type Collection, MosaikError } from '@mosaik/node'
 import { connectToNetwork, type NetworkClient } from '../connect.ts'
 import { auditedOf, declare } from '../data/audit.ts'
 import { commandNameOf, locateCollection } from '../data/collections/find.ts'
-import type { CollectionState } from '../monitor/index.ts'
+import type { CollectionState, NodeState } from '../monitor/index.ts'
 import { MAY_BE_STARTING, outageOf } from '../data/collections/copy.ts'
 import { openFound } from '../data/collections/open.ts'
 import { invalidOption } from '../errors.ts'
@@ -113,15 +113,14 @@ export function assertAvailable(client: NetworkClient, found: CollectionState): 
 }
 
 /** In a database, only the programs that have a collection open know its options. Throws `ERR_BUSY` if one of them may have been too busy to report them. */
-function assertOptionsKnown({ monitor }: NetworkClient, { database, definition }: CollectionState): void {
+function assertOptionsKnown({ monitor, keyHolders }: NetworkClient, { database, definition }: CollectionState): void {
   const hasOptions = Object.entries(definition.options).some(([name, value]) => name !== 'version' && value !== undefined)
   if (database === undefined || hasOptions) return
-  const busy = monitor.overview.value.nodes.find(
-    ({ isVisitor, isClient, problem }) =>
-      !isVisitor && (problem?.code === 'ERR_BUSY' || (isClient === true && problem?.code === 'ERR_TIMEOUT')),
-  )
+  const isBusy = ({ peerId, isClient, problem }: NodeState): boolean =>
+    problem?.code === 'ERR_BUSY' || (isClient === true && problem?.code === 'ERR_TIMEOUT') || keyHolders.hasNotAnswered(peerId)
+  const busy = monitor.overview.value.nodes.find((node) => !node.isVisitor && node.unreachableSince === undefined && isBusy(node))
   if (busy === undefined) return
-  const why = `${sanitize(busy.name)} has not sent its report, and may be the only program that knows the collection's options`
+  const why = `${sanitize(busy.name)} has not answered, and may be the only program that knows the collection's options`
   throw new MosaikError('ERR_BUSY', `nothing was written, since ${why}; try again, or stop that node if it hangs`)
 }
 

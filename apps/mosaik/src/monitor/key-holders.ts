@@ -33,6 +33,8 @@ export class KeyHolders implements ReportScreen {
   readonly #groupKeys = new Map<string, GroupKey>()
   /** The nodes that have proved each group's key in the last poll. A group stays here when they vanish, so that no other node can take their place. */
   readonly #holders = new Map<GroupId, ReadonlySet<PeerId>>()
+  /** The nodes that were asked for proofs in the last poll, and have sent no answer. */
+  readonly #unanswered = new Set<PeerId>()
 
   constructor(endpoint: Endpoint, logger: Logger) {
     this.#endpoint = endpoint
@@ -50,6 +52,11 @@ export class KeyHolders implements ReportScreen {
     return this.#holders.has(group)
   }
 
+  /** Whether a node's report may have been ignored only because the node was too busy to prove its keys. */
+  hasNotAnswered(peer: PeerId): boolean {
+    return this.#unanswered.has(peer)
+  }
+
   /** Call this before the description of a group with a secret is stored, or used for a write. Throws `ERR_NOT_SERVED`. */
   assertProved(group: GroupId): void {
     if (this.isProved(group)) return
@@ -59,6 +66,7 @@ export class KeyHolders implements ReportScreen {
 
   async examine(reports: Reports, signal: AbortSignal): Promise<void> {
     if (this.#secrets.size + this.#groupKeys.size === 0) return
+    this.#unanswered.clear()
     const proofs = await this.#collectProofs(reports, signal)
     for (const group of this.#holders.keys()) this.#holders.set(group, new Set())
     for (const [group, keys] of proofs) {
@@ -115,7 +123,7 @@ export class KeyHolders implements ReportScreen {
     const askOn = async (): Promise<void> => {
       for (const [peer, report] of waiting) {
         const candidates = new Map(groupsIn(report).map((group) => [group, described.get(peer)?.get(group) ?? otherKeys(group)]))
-        for (const [group, key] of await keysHeldBy(this.#endpoint, peer, candidates, signal))
+        for (const [group, key] of await keysHeldBy(this.#endpoint, peer, candidates, signal, () => this.#unanswered.add(peer)))
           proofs.getOrInsertComputed(group, () => new Map()).set(peer, key)
       }
     }

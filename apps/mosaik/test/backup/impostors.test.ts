@@ -1,6 +1,6 @@
 // @module-tag slow
 import { format } from 'node:util'
-import { CloseReasons, createLink, silentLogger } from '@mosaik/core'
+import { CloseReasons, createLink, silentLogger, sleep } from '@mosaik/core'
 import { databaseKeyOf, groupKeyOf, readKeyOfStore, storeIdOf } from '@mosaik/collections/internal'
 import { defineMap, defineTopic, defineWorkQueue, groupKey, readKeyOf } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
@@ -8,6 +8,7 @@ import { readGroupState } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
 import { INSPECT_PROTOCOL } from '../../../../packages/inspect/src/wire/protocol.ts'
 import { Journal } from '../../../../packages/raft/test/group/world.ts'
+import { KEY_PROOF_PROTOCOL } from '../../../../packages/raft/src/wire/key-proof.ts'
 import { inShop } from '../history/shop.ts'
 import { createScene } from '../commands/scene.ts'
 import { failProofs, hideReports, pose, withDefinitions } from '../impostor.ts'
@@ -237,7 +238,7 @@ describe('a command that writes', () => {
         const db = replica.database('shop', { secret })
         await db.writer(News).append('first')
         await db.writer(Mails).add('first')
-        await test({ node: scene.node, mosaik, warnings, replica, db })
+        await test({ world, node: scene.node, mosaik, warnings, replica, db })
       },
       { within: '5m' },
     )
@@ -277,9 +278,11 @@ describe('a command that writes', () => {
     }))
 
   it.each([
-    ['is too busy to report', (link) => link.abort(CloseReasons.TooManyRequests)],
-    ['does not respond', () => {}],
-  ])('writes nothing with default options while a client %s', (_, answer) =>
+    ['is too busy to report', INSPECT_PROTOCOL, (link) => link.abort(CloseReasons.TooManyRequests)],
+    ['sends no report', INSPECT_PROTOCOL, () => {}],
+    ['is too busy to prove its key', KEY_PROOF_PROTOCOL, (link) => link.abort(CloseReasons.TooManyRequests)],
+    ['sends no proof', KEY_PROOF_PROTOCOL, () => {}],
+  ])('writes nothing with default options while a client %s', (_, protocol, answer) =>
     inService(async ({ node, mosaik, db }) => {
       const web = await node('web')
       await web
@@ -288,12 +291,23 @@ describe('a command that writes', () => {
         .fetchCounts()
       await db.writer(defineTopic('empty')).when.online()
       const { endpoint } = web.discovery
-      endpoint.unhandle(INSPECT_PROTOCOL)
-      endpoint.handle(INSPECT_PROTOCOL, (stream) => answer(createLink(stream, { clock: endpoint.clock, firstMessageMs: 0 })))
+      endpoint.unhandle(protocol)
+      endpoint.handle(protocol, (stream) => answer(createLink(stream, { clock: endpoint.clock, firstMessageMs: 0 })))
       for (const line of ['jobs mails add second', 'topic empty append first'])
-        await expect(mosaik(line)).rejects.toThrow('nothing was written, since web has not sent its report')
+        await expect(mosaik(line)).rejects.toThrow('nothing was written, since web has not answered')
       await mosaik('topic news append second') // it has its retention already
       expect([(await db.writer(Mails).fetchCounts()).waiting, db.writer(News).end]).toEqual([1, 2])
+    }),
+  )
+
+  it.each(['crash', 'vanish'])("adds a job 15 s after a client's %s", (end) =>
+    inService(async ({ world, node, mosaik, db }) => {
+      const web = await node('web')
+      await web.database('shop', { secret, client: true }).writer(Mails, { copy: false }).fetchCounts()
+      world[end](web)
+      await sleep(world.clock, 15_000)
+      await mosaik('jobs mails add second')
+      expect((await db.writer(Mails).fetchCounts()).waiting).toBe(2)
     }),
   )
 
