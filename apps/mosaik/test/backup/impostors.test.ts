@@ -5,10 +5,11 @@ import { databaseKeyOf, groupKeyOf, readKeyOfStore, storeIdOf } from '@mosaik/co
 import { defineMap, defineTopic, defineWorkQueue, groupKey, readKeyOf } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { readGroupState } from '@mosaik/raft'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { INSPECT_PROTOCOL } from '../../../../packages/inspect/src/wire/protocol.ts'
 import { Journal } from '../../../../packages/raft/test/group/world.ts'
 import { KEY_PROOF_PROTOCOL } from '../../../../packages/raft/src/wire/key-proof.ts'
+import { FollowedGroup } from '../../src/data/history/driver/followed-group.ts'
 import { inShop } from '../history/shop.ts'
 import { createScene } from '../commands/scene.ts'
 import { failProofs, hideReports, pose, withDefinitions } from '../impostor.ts'
@@ -193,6 +194,24 @@ describe('an archiver', () => {
       expect(await valuesIn(shop)).toEqual(['honest'])
     }),
   )
+
+  it("drops an impostor's list of open collections, although the copy of its group takes long to end", () =>
+    inOneShop(async (shop) => {
+      const { network } = shop.pods[0]
+      const { id } = network.database('shop', { secret }).group
+      network.database('shop', { secret }).writer(defineMap('earlier'))
+      await startImpostor(shop, asOpen)
+      hideReports(network)
+      const archiver = await shop.follow(reading)
+      const namesIn = ({ opened }) => (opened?.[id] ?? []).map(({ name }) => name)
+      await archiver.round((round) => namesIn(round).includes('earlier'))
+      const dispose = FollowedGroup.prototype[Symbol.asyncDispose]
+      using _ = vi.spyOn(FollowedGroup.prototype, Symbol.asyncDispose).mockImplementationOnce(function () {
+        return dispose.call(this).then(() => shop.wait(120_000))
+      })
+      await shop.restart(shop.pods[0], { bootstrap: [...archiver.network.local.addresses] })
+      expect(namesIn(await archiver.round(({ groups: [{ subject }] }) => subject.definition?.hasSecret))).not.toContain('earlier')
+    }))
 
   it('takes no base under a description that no proof backs', () =>
     inOneShop(async (shop) => {

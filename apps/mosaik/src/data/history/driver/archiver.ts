@@ -69,6 +69,8 @@ class Archiver implements AsyncDisposable {
   #refreshAt = 0
   /** Set while the files of an earlier archiver are checked. The rounds do not wait for that, because it can take minutes. */
   #checking: Promise<void> | undefined
+  /** Resolves when the groups that it no longer follows have ended. */
+  #disposals: Promise<void> = Promise.resolve()
 
   constructor(client: NetworkClient, options: ArchiverOptions) {
     const { disk, directory, only, exclude, keep, baseEvery } = options
@@ -116,6 +118,7 @@ class Archiver implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#ending.abort()
     await Promise.all(this.#groups.values().map((group) => group[Symbol.asyncDispose]()))
+    await this.#disposals
     await this.#checking
     await this.#writer.close().catch(() => {}) // the error of the failed write says more
   }
@@ -193,7 +196,8 @@ class Archiver implements AsyncDisposable {
       }
       for (const [id, each] of found)
         this.#groups.getOrInsertComputed(id, () => new FollowedGroup(each, this.#following)).access.update(each)
-      for (const [, group] of ended) await group[Symbol.asyncDispose]()
+      // An ended group's copy may wait behind one that another node sends slowly. The rounds must not keep the old lists of open collections meanwhile.
+      this.#disposals = Promise.all([this.#disposals, ...ended.map(([, group]) => group[Symbol.asyncDispose]())]).then(() => {})
       this.#announced = announced
       void this.#opened.refresh(Array.from(this.#groups.values(), ({ access }) => access))
       return overview
