@@ -93,7 +93,10 @@ export async function hasAttempts(client: NetworkClient, saved: SavedCollection,
 
 /** Does the part of a step that needs no memory. It empties a WorkQueue or Topic, and cuts a list. */
 export async function shrinkOne(client: NetworkClient, { saved, target }: Step, options: Restoring): Promise<void> {
-  if (hasEntries(saved)) return void (await restoreOne(client, saved, target, options, true))
+  if (hasEntries(saved)) {
+    await restoreOne(client, saved, target, options, true)
+    return
+  }
   const { targets, signal } = options
   const { secret } = await targets.copy(target, signal)
   await using handle = (await openFound(client, target, { secret, signal })) as Restorable
@@ -184,7 +187,8 @@ export async function restoreWhole(
   if ([items, extra, saved.items, saved.extra].every((each) => (each?.length ?? 0) === 0)) return result
   await using handle = (await openFound(client, target, { secret, signal: options.signal })) as Restorable
   const patience = { clock: client.network.discovery.endpoint.clock, signal: options.signal }
-  let [isFirst, done] = [options.replace || saved.kind === 'topic', 0]
+  let isFirst = options.replace || saved.kind === 'topic'
+  let done = 0
   for (const batch of inBatches(formatOf(saved.kind as WholeKind).restoreOrder(itemsOf(saved)), itemBytes)) {
     options.signal.throwIfAborted()
     const empties = isFirst
