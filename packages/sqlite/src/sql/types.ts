@@ -125,8 +125,8 @@ export interface SqlClient extends AsyncDisposable {
   /**
    * Runs statements atomically with foreign keys off, and fails if they leave new violations. If another migration has run since
    * this client's first read after its last one, an identical one is skipped, and a different one fails with `SQLITE_BUSY`.
-   * The results are empty if it is skipped, or if they exceed 64 KiB. `PRAGMA foreign_keys = ON` among them holds for this client's
-   * later calls.
+   * The results are empty if it is skipped. If its rows exceed 1 MiB, it fails with `SQLITE_TOOBIG` and changes nothing.
+   * `PRAGMA foreign_keys = ON` among the statements holds for this client's later calls.
    */
   migrate(statements: readonly SqlStatement[]): Promise<SqlResultSet[]>
   /**

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { sqlHandler } from '../../src/http/index.ts'
 import { openTestSql } from '../../src/testing/index.ts'
-import { column } from '../sql/pods.ts'
+import { column, withPods } from '../sql/pods.ts'
 import { batch, begin, brief, chain, execute, ok, post, streamOn, token } from './support.ts'
 
 const AUTOCOMMIT = { type: 'get_autocommit' }
@@ -254,13 +254,26 @@ describe('units', () => {
     expect(await column(client, 'SELECT v FROM t')).toEqual([])
   })
 
-  it('a migration says that it has dropped large results', async () => {
+  it('a migration returns large results, or is refused as a whole', async () => {
     const { stream } = await start()
-    expect(await stream.send(migration('INSERT INTO t VALUES (zeroblob(70000)) RETURNING v'), 'SELECT count(*) FROM t')).toEqual([
-      ['ok', 'ok', 'RESPONSE_TOO_LARGE', 'ok', null, 'ok'],
+    const returning = (bytes: number) => migration(`INSERT INTO t VALUES (zeroblob(${bytes})) RETURNING v`)
+    expect(await stream.send(returning(70_000), returning(2 * MIB), 'SELECT count(*) FROM t')).toEqual([
+      ['ok', 'ok', 'ok', 'ok', null, 'ok'],
+      ['ok', 'ok', 'ok', 'SQLITE_TOOBIG', 'ok', 'ok'],
       ['1'],
     ])
   })
+
+  it('at level 6, a migration says that it has dropped large results', () =>
+    withPods(async ({ add }) => {
+      const { sql } = await add('a', { replicas: 1, groups: { compatibleWith: '0.14' } })
+      await sql.execute('CREATE TABLE t (v)')
+      const stream = streamOn(sqlHandler(sql, { token }))
+      expect(await stream.send(migration('INSERT INTO t VALUES (zeroblob(70000)) RETURNING v'), 'SELECT count(*) FROM t')).toEqual([
+        ['ok', 'ok', 'RESPONSE_TOO_LARGE', 'ok', null, 'ok'],
+        ['1'],
+      ])
+    }))
 
   it('reads with the keys off are no migration, so they neither wait nor lose their rows', async () => {
     const { client, stream } = await start()

@@ -63,7 +63,7 @@ function resolved(stream: SqlStream, given: readonly GivenStep[]): Step[] {
   })
 }
 
-/** A migration with large results returns none. */
+/** Below level 7, a migration with large results returns none. */
 const lacksRows = ({ sql = '', wantsRows }: Step, outcome: SqlResultSet | Error): boolean =>
   wantsRows && !Error.isError(outcome) && outcome !== NO_RESULT && outcome.columns.length === 0 && HAS_ROWS.test(masked(sql))
 

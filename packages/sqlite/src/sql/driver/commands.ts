@@ -4,6 +4,7 @@ import type { ApplyContext } from '@mosaik/raft'
 import type { CommandScope } from '../../driver/command-scope.ts'
 import type { GuardedConnection } from '../../driver/connection.ts'
 import { UntriedWrite } from '../../driver/hidden-runaways.ts'
+import { traitsOf } from '../../logic/traits.ts'
 import { failureOf, RESULT_CODES } from '../logic/errors.ts'
 import { isLarge } from '../logic/reply-size.ts'
 import { isUntried } from '../logic/untried-writes.ts'
@@ -81,7 +82,8 @@ function applyWrite({ connection, writers }: SqlState, command: WriteCommand, co
   if (outcome === 'untried') return outcome
   if (outcome.failure !== undefined) return { ...outcome, results: [] }
   writers.addMigration({ index: context.index, fingerprint })
-  return { results: isLarge(outcome) ? [] : outcome.results, migratedAt: context.index }
+  const dropsResults = !traitsOf(context).keepsMigrationResults && isLarge(outcome)
+  return { results: dropsResults ? [] : outcome.results, migratedAt: context.index }
 }
 
 /** Whether plain SQLite would commit what a failed statement has kept. A failed batch or migration is rolled back there too. */

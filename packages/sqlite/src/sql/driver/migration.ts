@@ -2,27 +2,35 @@
 import type { GuardedConnection } from '../../driver/connection.ts'
 import { quotedName, scriptStepOf } from '../../logic/sql-text.ts'
 import { RESULT_CODES } from '../logic/errors.ts'
+import { MAX_MIGRATION_BYTES, selectedBytes } from '../logic/reply-size.ts'
 import { emptyResult } from '../logic/result-sets.ts'
 import type { Outcome, Statement } from '../wire/messages.ts'
 import { reachesOldKeys } from './migration-reach.ts'
-import { runEach, runOne, selectRows } from './run.ts'
+import { replyTally, runEach, runOne, selectRows } from './run.ts'
 
 const USER_TABLES = "SELECT name, wr FROM pragma_table_list WHERE schema = 'main' AND type = 'table' ORDER BY name"
 const VIOLATED_KEYS = "SELECT fkid, count(*) FROM pragma_foreign_key_check(?, 'main') GROUP BY 1"
 const KEY_COLUMNS = `SELECT "from" FROM pragma_foreign_key_list(?, 'main') WHERE id = ? ORDER BY seq`
+const TOO_MANY_ROWS = `the migration is not applied, because its statements return over ${MAX_MIGRATION_BYTES / 2 ** 20} MiB; remove its SELECT or RETURNING, and read those rows in another call`
 
 /** The rows that refer to one missing parent. They are known by the key's value, because rebuilding a table may change rowids. */
 type Orphans = { readonly value: string; readonly count: bigint }
 
 export function runMigration(connection: GuardedConnection, statements: readonly Statement[]): Outcome {
-  const checksAll = !connection.statements.traits.skipsUntouchedKeys || reachesOldKeys(connection, statements)
+  const { skipsUntouchedKeys, keepsMigrationResults } = connection.statements.traits
+  const checksAll = !skipsUntouchedKeys || reachesOldKeys(connection, statements)
   const skipped = new Set(checksAll ? [] : selectRows<[string]>(connection, USER_TABLES).map(([name]) => name))
   const before = orphansByTable(connection, skipped)
   selectRows(connection, 'PRAGMA foreign_keys = OFF')
-  const outcome = runEach(statements, (one, tally) =>
-    scriptStepOf(one.sql) === 'keys on' ? emptyResult() : runOne(connection, one, tally),
+  const outcome = runEach(
+    statements,
+    (one, tally) => (scriptStepOf(one.sql) === 'keys on' ? emptyResult() : runOne(connection, one, tally)),
+    replyTally(MAX_MIGRATION_BYTES),
   )
-  const table = outcome.failure === undefined ? tableWithNewOrphans(before, orphansByTable(connection, skipped)) : undefined
+  if (outcome.failure !== undefined) return outcome
+  if (keepsMigrationResults && selectedBytes(outcome) > MAX_MIGRATION_BYTES)
+    return { results: [], failure: { code: RESULT_CODES.TOOBIG, message: TOO_MANY_ROWS, statement: null } }
+  const table = tableWithNewOrphans(before, orphansByTable(connection, skipped))
   if (table === undefined) return outcome
   const message = `FOREIGN KEY constraint failed: the migration would leave rows of ${table} without their parent; correct or delete them in it`
   return { results: [], failure: { code: RESULT_CODES.CONSTRAINT_FOREIGNKEY, message, statement: null } }
