@@ -82,10 +82,9 @@ function checkEntries(entries: readonly LogEntry[], last: Index): number {
   return sum
 }
 
-export function checkNewSnapshot({ at, meta, annexChunks }: NewSnapshot): void {
+export function checkNewSnapshot({ at, meta }: NewSnapshot): void {
   checkCursor('at', at)
   if (meta !== undefined) checkState('meta', meta)
-  check.integer('annexChunks', annexChunks, { min: 0, default: 0 })
 }
 
 const NAME = /^[\w-]{1,100}$/

@@ -266,8 +266,8 @@ class FileLog implements LogStore {
     if (store.journal.failure !== undefined) throw store.journal.failure
     this.#saving = true
     try {
-      const { at, meta = [], chunks, annexChunks = 0 } = snapshot
-      const copy = { at: { ...at }, meta: new Uint8Array(meta), chunks, annexChunks }
+      const { at, meta = [], chunks } = snapshot
+      const copy = { at: { ...at }, meta: new Uint8Array(meta), chunks }
       return await use(store, await store.snapshots.write(copy, canWait ? this.#options.snapshotWrites : undefined, this.#clock))
     } finally {
       this.#saving = false

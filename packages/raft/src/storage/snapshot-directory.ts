@@ -39,18 +39,18 @@ export class SnapshotDirectory {
    */
   async open(current: number): Promise<void> {
     this.#number = current
-    const names = await this.#disk.list(this.#directory)
-    if (current > 0) this.#current = this.#add(await openSnapshot(this.#disk, this.#directory, current, names))
-    const kept = this.pathsOf(current)
-    for (const path of names.map((name) => `${this.#directory}/${name}`)) {
+    const list = (): Promise<readonly string[]> => this.#disk.list(this.#directory)
+    if (current > 0) this.#current = this.#add(await openSnapshot(this.#disk, this.#directory, current, await list()))
+    const kept = this.#current?.parts.map(({ path }) => path) ?? []
+    for (const path of (await list()).map((name) => `${this.#directory}/${name}`)) {
       if (ENDINGS.some((ending) => path.endsWith(ending)) && !kept.includes(path)) await this.#disk.remove(path)
     }
   }
 
-  /** Returns the paths of an open snapshot's files. */
+  /** Returns the paths of the files that an open snapshot cannot do without. `open` restores an empty main file from its annex. */
   pathsOf(number: number): readonly string[] {
-    for (const file of this.#held.keys()) if (file.number === number) return file.parts.map(({ path }) => path)
-    return []
+    const parts = this.#held.keys().find((file) => file.number === number)?.parts ?? []
+    return parts.filter((part, i) => i === 0 || countChunks(part) > 0).map(({ path }) => path)
   }
 
   get current(): SnapshotFile | undefined {

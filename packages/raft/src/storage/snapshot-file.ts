@@ -7,14 +7,16 @@ import type { NewSnapshot, SnapshotMark } from './types.ts'
 import { encodeStoredRecord, type RawRecord, parseStoredRecord, RECORD_HEAD, TAG } from './wal/record.ts'
 
 const FORMAT = 1
+/** The end record of a main file without chunks. */
+const NO_CHUNKS = [0, 0]
 
 /** A snapshot on disk that has been verified. */
 export interface SnapshotFile {
   readonly number: number
   readonly mark: SnapshotMark
   /**
-   * The snapshot's files, in the order of their chunks: first the annex, if there is one, and then the main file. The
-   * annex is a separate file for the chunks that older releases of Mosaik cannot read.
+   * The snapshot's files, in the order of their chunks: first the annex, if there is one, and then the main file. Only
+   * releases before 0.15 have put chunks into the main file.
    */
   readonly parts: readonly ChunkFile[]
 }
@@ -26,9 +28,8 @@ export function snapshotName(number: number): string {
 }
 
 /**
- * Returns the file name of a snapshot's annex. The annex is a separate file for the chunks that older releases cannot
- * read (see `NewSnapshot.annexChunks`). An older release that uses storage format 2 ignores a file with this name: it
- * neither reads nor deletes it.
+ * Returns the name of the file that has a snapshot's chunks. They are not in the main file, because `jest -u` deletes
+ * every `.snap` file in a project. The main file exists because release 0.14 needs it after a rollback.
  */
 export function annexName(number: number): string {
   return `snapshot-${String(number).padStart(10, '0')}.annex`
@@ -54,21 +55,17 @@ type Pace = (write: Promise<void>) => Promise<void>
  * next `open` removes any file that remains.
  */
 export async function writeSnapshot(disk: Disk, directory: string, number: number, work: Work): Promise<SnapshotFile> {
-  const { at, meta = new Uint8Array(), chunks, annexChunks = 0 } = work.snapshot
-  const head = canonical({ format: FORMAT, index: at.index, term: at.term, meta })
+  const { at, meta = new Uint8Array(), chunks } = work.snapshot
+  const head = encodeHead({ at, meta })
   await work.verify().catch(failed)
   const main = await SnapshotWriter.create(disk, `${directory}/${snapshotName(number)}`, head, work.pace)
   const parts = [main]
   try {
-    const annex = annexChunks > 0 ? await SnapshotWriter.create(disk, `${directory}/${annexName(number)}`, head, work.pace) : undefined
-    if (annex !== undefined) parts.unshift(annex)
-    let count = 0
-    for await (const chunk of chunksUntilAborted(chunks, work.signal)) {
-      await (annex !== undefined && count < annexChunks ? annex : main).add(checkChunk(chunk, count))
-      count += 1
-    }
-    await main.end(canonical([countChunks(main), main.bytes]))
-    await annex?.end(canonical([countChunks(annex), annex.bytes, main.checksum]))
+    const annex = await SnapshotWriter.create(disk, `${directory}/${annexName(number)}`, head, work.pace)
+    parts.unshift(annex)
+    for await (const chunk of chunksUntilAborted(chunks, work.signal)) await annex.add(checkChunk(chunk, countChunks(annex)))
+    await main.end(canonical(NO_CHUNKS))
+    await annex.end(canonical([countChunks(annex), annex.bytes, main.checksum]))
     work.signal.throwIfAborted()
     for (const part of parts) await part.rename()
     await disk.syncDirectory(directory).catch(failed)
@@ -87,6 +84,7 @@ export async function writeSnapshot(disk: Disk, directory: string, number: numbe
  * file that it belongs to. If the checksum does not match, the annex is ignored.
  */
 export async function openSnapshot(disk: Disk, directory: string, number: number, names: readonly string[]): Promise<SnapshotFile> {
+  if (names.includes(annexName(number)) && !names.includes(snapshotName(number))) await restoreMainFile(disk, directory, number, names)
   const main = await openPart(disk, `${directory}/${snapshotName(number)}`, false)
   try {
     const annex = names.includes(annexName(number)) ? await openPart(disk, `${directory}/${annexName(number)}`, true) : undefined
@@ -95,6 +93,24 @@ export async function openSnapshot(disk: Disk, directory: string, number: number
     return snapshotOf(number, main.head, [main])
   } catch (error) {
     await main.file.close()
+    throw error
+  }
+}
+
+/** Writes a deleted main file again, unless the checksum in the annex shows that it had chunks. */
+async function restoreMainFile(disk: Disk, directory: string, number: number, names: readonly string[]): Promise<void> {
+  const annex = await openPart(disk, `${directory}/${annexName(number)}`, true)
+  await annex.file.close()
+  const path = `${directory}/${snapshotName(number)}`
+  if (names.includes(snapshotName(number) + TEMPORARY)) await disk.remove(path + TEMPORARY)
+  const main = await SnapshotWriter.create(disk, path, encodeHead(annex.head), (write) => write)
+  try {
+    await main.end(canonical(NO_CHUNKS))
+    if (main.checksum !== annex.belongsTo) return await main.abandon()
+    await main.rename()
+    await main.file.close()
+  } catch (error) {
+    await main.abandon()
     throw error
   }
 }
@@ -150,6 +166,10 @@ async function verify(path: string, file: DiskFile, isAnnex: boolean): Promise<R
     if (!isEnd || reader.offset !== reader.size) throw corrupt(path, at, "the snapshot's end record does not match its chunks")
     return { path, file, offsets, bytes, checksum: reader.checksum, head, belongsTo }
   }
+}
+
+function encodeHead({ at, meta }: Described): Uint8Array {
+  return canonical({ format: FORMAT, index: at.index, term: at.term, meta })
 }
 
 function headOf(path: string, { tag, body }: RawRecord): Described {

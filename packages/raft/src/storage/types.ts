@@ -40,14 +40,6 @@ export interface NewSnapshot {
   readonly meta?: Uint8Array
   /** The state, in chunks of up to 16 MiB each. `readSnapshot` returns the same chunks. */
   readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>
-  /**
-   * Number of chunks at the start of `chunks` that older releases of Mosaik cannot read. Default 0.
-   *
-   * A store may save these chunks in a separate place that older releases ignore, as `fileLog` does. An older release
-   * can then still read the snapshot, so an upgrade can be rolled back. `readSnapshot` returns all chunks, wherever
-   * they are saved.
-   */
-  readonly annexChunks?: number
 }
 
 /** Description of the snapshot that a store holds. */

@@ -69,3 +69,22 @@ it('a member that reopens its store has its term, identity and state without a l
   await cluster.pass('200ms')
   expect([identity(), machine.lines]).toEqual([before, ['kept']])
 })
+
+it.each([
+  ['.snap', undefined],
+  ['.annex', 'root hash'],
+])('a member whose %s files are deleted restarts with its whole state, or not at all', async (ending, refusal) => {
+  await using cluster = await start(1, 1)
+  const member = await cluster.settled()
+  const lines = Array.from({ length: 20 }, (_, i) => `line ${i}`)
+  for (const line of lines) await cluster.run(member.group.execute(line))
+  await cluster.pass('2s')
+  cluster.crash(member)
+  for (const path of member.disk.paths()) if (path.endsWith(ending)) member.disk.put(path, undefined)
+  const { group, machine } = await cluster.restart(member)
+  const written = cluster.run(group.execute('next'))
+  if (refusal === undefined) {
+    await written
+    expect(machine.lines).toEqual([...lines, 'next'])
+  } else await expect(written).rejects.toMatchObject({ code: 'ERR_STORAGE', message: expect.stringContaining(refusal) })
+})

@@ -26,7 +26,7 @@ async function filled(): Promise<LogStore> {
   const store = fileLog(directory, { segmentBytes: 4096 })
   await store.open()
   for (let i = 0; i < 3; i++) await append(store)
-  await store.saveSnapshot({ at: { term: 1, index: 1 }, chunks: [new Uint8Array(1)], annexChunks: 1 })
+  await store.saveSnapshot({ at: { term: 1, index: 1 }, chunks: [new Uint8Array(1)] })
   await append(store, 1)
   return store
 }
@@ -47,13 +47,21 @@ describe('a running file log', () => {
     ['its newest segment is deleted', () => rmSync(file('.seg', -1)), 'deleted or moved'],
     ['its oldest segment is deleted', () => rmSync(file('.seg', 0)), 'deleted or moved'],
     ['its newest segment is replaced by a copy', () => replace(file('.seg', -1)), 'replaced'],
-    ['its snapshot is deleted', () => rmSync(file('.snap', 0)), 'deleted or moved'],
     ['the annex of its snapshot is deleted', () => rmSync(file('.annex', 0)), 'deleted or moved'],
     ['its lock is deleted', () => rmSync(join(directory, 'lock')), 'deleted or moved'],
   ])('refuses the next write after %s', async (_, harm, cause) => {
     await using store = await filled()
     harm()
     await expect(append(store, 1)).rejects.toMatchObject({ code: 'ERR_STORAGE', message: expect.stringContaining(`was ${cause}`) })
+  })
+
+  it('keeps working after `jest -u` has deleted its .snap file', async () => {
+    await using store = await filled()
+    rmSync(file('.snap', 0))
+    await append(store, 1)
+    await store.close()
+    await store.open()
+    expect(store.snapshot).toMatchObject({ at: { term: 1, index: 1 }, chunks: 1 })
   })
 
   it('refuses writes after another process has taken its lock', async () => {

@@ -75,7 +75,7 @@ export async function work(store: LogStore, history: History, seed: string, { st
       const chunks = [prng.bytes(below(900)), prng.bytes(below(900))]
       const also = { hardState: prng.bytes(8) }
       const saved = { at, chunks: 2, bytes: Buffer.concat(chunks).length }
-      under.push(history.record((plain) => (plain.write(also), store.saveSnapshot({ at, chunks, annexChunks: step % 3 }, also)), saved))
+      under.push(history.record((plain) => (plain.write(also), store.saveSnapshot({ at, chunks }, also)), saved))
       await Promise.all(under)
     } else {
       under.push(

@@ -7,7 +7,7 @@ import { asText, assertSame, PlainLog } from '../../src/testing/log-store/plain-
 import { isTyped } from './history.ts'
 
 const at = { term: 5, index: 900 }
-const begins = { at, chunks: [new Uint8Array([6]), new Uint8Array([7, 8])], annexChunks: 1 }
+const begins = { at, chunks: [new Uint8Array([6]), new Uint8Array([7, 8])] }
 const next = { hardState: new Uint8Array([9]), name: 'next' }
 const open = async (disk: SimDisk): Promise<LogStore> => {
   const store = fileLog('/log', { disk: disk.mount(), segmentBytes: 4096 })
@@ -31,7 +31,7 @@ async function filled(seed: string): Promise<{ disk: SimDisk; old: PlainLog }> {
     old.write({ entries })
     await store.append(entries)
   }
-  await store.saveSnapshot({ at: { term: 2, index: 15 }, chunks: [new Uint8Array(1), new Uint8Array(700).fill(3)], annexChunks: 1 })
+  await store.saveSnapshot({ at: { term: 2, index: 15 }, chunks: [new Uint8Array(1), new Uint8Array(700).fill(3)] })
   await store.close()
   return { disk, old }
 }
@@ -101,7 +101,8 @@ it.each(faults)(
       if (!MosaikError.is(result)) expect(isNext, `call ${call}: it had resolved`).toBe(true)
       seen.add(isNext)
       const annexes = disk.paths().flatMap((path) => /^\/log\/(?:ended\/\d+-)?(.*)\.annex/.exec(path)?.[1] ?? [])
-      expect(annexes).toEqual(isNext ? ['next/snapshot-0000000004', 'snapshot-0000000005'] : ['snapshot-0000000004'])
+      const latest = isNext ? ['next/snapshot-0000000004', 'snapshot-0000000005'] : ['snapshot-0000000004']
+      expect(annexes).toEqual(['b/snapshot-0000000001', 'c/snapshot-0000000002', ...latest])
       // In both cases, the store accepts writes and can end its lineage.
       await again.append([{ index: again.last.index + 1, term: 9, bytes: new Uint8Array(3) }])
       await again.succeed?.({ at: { term: 9, index: 2000 }, chunks: [] }, { ...next, name: 'last' })

@@ -221,7 +221,7 @@ async function script(stage: Stage): Promise<void> {
   await load.removeAll(process, 'remove')
   run.world.vanish(process.endpoint)
   const snapshotBytes = (disk: SimDisk): number =>
-    disk.paths().reduce((sum, path) => sum + (path.endsWith('.snap') ? disk.read(path).length : 0), 0)
+    disk.paths().reduce((sum, path) => sum + (path.endsWith('.annex') ? disk.read(path).length : 0), 0)
   const keeper = (): string | undefined => service.replicas.find(({ name }) => snapshotBytes(run.world.disk(name)) > MEBIBYTE / 2)?.name
   await run.pass(30_000)
   if (!(await run.until(() => keeper() === undefined, REMOVAL_MS, 5_000)))

@@ -4,17 +4,9 @@ import { snapshotSources } from '../../logic/membership/reachability.ts'
 import type { SnapshotMeta, SnapshotSize } from '../../logic/snapshot/snapshot-meta.ts'
 import type { Index, LineageId } from '../../logic/types.ts'
 import type { SnapshotItem, SnapshotSource } from '../../types.ts'
-import {
-  AnnexReceiver,
-  annexSections,
-  type AnnexView,
-  type Contribution,
-  isAnnexChunk,
-  type ReceivedAnnex,
-  levelListedIn,
-} from '../../wire/annex.ts'
+import { AnnexReceiver, annexSections, type AnnexView, type Contribution, isAnnexChunk, type ReceivedAnnex } from '../../wire/annex.ts'
 import { unpooledCopy } from '../../wire/bytes.ts'
-import { Chunker, readItemRecords, recordSize, sectionOf, singleItem, Unchunker } from '../../wire/chunks.ts'
+import { Chunker, readItemRecords, recordSize, singleItem, Unchunker } from '../../wire/chunks.ts'
 import { decodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
 import type { Applier } from '../apply/applier.ts'
 import type { CallLimits } from '../calls/call.ts'
@@ -37,7 +29,7 @@ import {
   type TakenSnapshot,
 } from '../state/state-keeper.ts'
 import type { SnapshotCounts } from '../status/metrics.ts'
-import { discardStore, encodeStoredSnapshot, restoreFrom, unreadable } from '../log/store.ts'
+import { discardStore, encodeStoredSnapshot, restoreFrom, type SizedChunks, unreadable } from '../log/store.ts'
 import type { InitialState } from '../state/backup.ts'
 import { type ChunkedState, chunkState } from '../state/chunked-state.ts'
 import { DiskRoom } from '../state/disk-room.ts'
@@ -45,7 +37,7 @@ import { SnapshotFetcher } from '../state/fetcher.ts'
 import { GuardedMemory } from './guarded-memory.ts'
 import { ITEMS_PER_STEP, SnapshotInstaller } from '../state/installer.ts'
 import { RemovedData } from '../state/removed-data.ts'
-import { type SizedChunks, SnapshotSaver, type UnsavedSnapshot } from '../state/saver.ts'
+import { SnapshotSaver, type UnsavedSnapshot } from '../state/saver.ts'
 import { SnapshotSender } from '../state/sender.ts'
 import { SnapshotSkips } from '../state/skips.ts'
 
@@ -303,8 +295,8 @@ export class SnapshotManager implements StateKeeper {
     this.#offer(meta, held)
     this.room.onStored(this.#noteSnapshot())
     const at = { term: meta.term, index: meta.index }
-    const { bytes: _, ...chunks } = await this.#chunksOf(held)
-    const snapshot = { at, meta: encodeStoredSnapshot(incarnation, meta), ...chunks }
+    const { chunks } = await this.#chunksOf(held)
+    const snapshot = { at, meta: encodeStoredSnapshot(incarnation, meta), chunks }
     if (store.succeed !== undefined) return (await store.succeed(snapshot, next)).directory
     await store.saveSnapshot(snapshot, { reset: at, hardState: next.hardState })
     return undefined
@@ -500,8 +492,6 @@ export class SnapshotManager implements StateKeeper {
     }
     const onChanged = machine.profile.isOwn ? (error: Error): void => this.#context.fail(error) : undefined
     return {
-      // The lists of levels go into the snapshot's own file, so that releases that ignore the annex also refuse the store.
-      annexChunks: leading.filter((chunk) => levelListedIn(sectionOf(chunk)) === undefined).length,
       chunks: snapshot === undefined ? leading : until(signal, leading, snapshot.state.chunks(background, onChanged)),
       bytes: leading.reduce((sum, { length }) => sum + length, snapshot?.state.bytes ?? 0),
     }

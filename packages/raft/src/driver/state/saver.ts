@@ -5,7 +5,7 @@ import { isVoterPeer, type State } from '../../logic/state.ts'
 import type { Index } from '../../logic/types.ts'
 import type { LogWrite } from '../../storage/types.ts'
 import type { DriverContext } from '../context.ts'
-import { discardStore, encodeStoredSnapshot, type StoredChunks } from '../log/store.ts'
+import { discardStore, encodeStoredSnapshot, type SizedChunks } from '../log/store.ts'
 import type { DiskRoom } from './disk-room.ts'
 
 /** The pause before a failed save is repeated, ms. It doubles with each failure. */
@@ -13,9 +13,6 @@ const RETRY_MS = { min: 1_000, max: 16_000 }
 const FAILED = 'the snapshot at index %d could not be saved, so the log keeps growing until a later attempt succeeds; check the disk: %s'
 const DISCARDED =
   "this node rejoins as a new member, because its disk has no free space for the group's snapshot in addition to its outdated data"
-
-/** Chunks to store, with their total size. */
-export type SizedChunks = StoredChunks & { readonly bytes: number }
 
 export interface UnsavedSnapshot {
   readonly meta: SnapshotMeta
@@ -113,21 +110,16 @@ export class SnapshotSaver {
     }
   }
 
-  async #save(
-    { meta, stateBytes }: UnsavedSnapshot,
-    { bytes, ...given }: SizedChunks,
-    signal: AbortSignal,
-    also?: LogWrite,
-  ): Promise<void> {
+  async #save({ meta, stateBytes }: UnsavedSnapshot, given: SizedChunks, signal: AbortSignal, also?: LogWrite): Promise<void> {
     const { env, incarnation } = this.#context
     // A snapshot is stored with the id of its incarnation, and a restart accepts no other.
     if (incarnation === undefined) return
     const described = { at: { term: meta.term, index: meta.index }, meta: encodeStoredSnapshot(incarnation.id, meta) }
-    const save = (chunks: StoredChunks['chunks']): Promise<unknown> => {
+    const save = (chunks: SizedChunks['chunks']): Promise<unknown> => {
       signal.throwIfAborted()
-      return env.store.saveSnapshot({ ...described, ...given, chunks }, also)
+      return env.store.saveSnapshot({ ...described, chunks }, also)
     }
-    await (env.store.durable ? this.#room.whileSaving(bytes, given.chunks, save) : save(given.chunks))
+    await (env.store.durable ? this.#room.whileSaving(given.bytes, given.chunks, save) : save(given.chunks))
     this.#room.onStored(stateBytes)
     this.#hasFetchFailed = false
     if (signal.aborted || this.#context.incarnation !== incarnation) return

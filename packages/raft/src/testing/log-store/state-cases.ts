@@ -67,19 +67,17 @@ export const stateCases: readonly LogStoreCase[] = [
     },
   },
   {
-    name: 'annexChunks does not change how a snapshot is read',
+    name: 'a snapshot can be read from any chunk',
     run: async (rig) => {
       let store = await rig.open()
       const chunks = ['a', 'bb', 'ccc'].map(text)
-      for (const annexChunks of [2, 0, 3, 4]) {
-        await store.saveSnapshot({ at: { term: 1, index: 1 }, chunks, annexChunks })
-        for (const _ of ['here', 'again']) {
-          assert.deepEqual([store.snapshot?.chunks, store.snapshot?.bytes], [3, 6])
-          for (let from = 0; from <= 3; from++) {
-            assert.deepEqual((await collect(store.readSnapshot(from))).map(asText), chunks.slice(from).map(asText))
-          }
-          store = await rig.reopen(store)
+      await store.saveSnapshot({ at: { term: 1, index: 1 }, chunks })
+      for (const _ of ['here', 'again']) {
+        assert.deepEqual([store.snapshot?.chunks, store.snapshot?.bytes], [3, 6])
+        for (let from = 0; from <= 3; from++) {
+          assert.deepEqual((await collect(store.readSnapshot(from))).map(asText), chunks.slice(from).map(asText))
         }
+        store = await rig.reopen(store)
       }
     },
   },
