@@ -33,6 +33,8 @@ export class KeyHolders implements ReportScreen {
   readonly #groupKeys = new Map<string, GroupKey>()
   /** The nodes that have proved each group's key in the last poll. A group stays here when they vanish, so that no other node can take their place. */
   readonly #holders = new Map<GroupId, ReadonlySet<PeerId>>()
+  /** The hashes of the keys that a node has proved for some group. */
+  readonly #provedKeys = new Set<string>()
   /** The nodes that were asked for proofs in the last poll, and have sent no answer. */
   readonly #unanswered = new Set<PeerId>()
 
@@ -50,6 +52,11 @@ export class KeyHolders implements ReportScreen {
   /** Whether the overview describes this group only by the reports of nodes that have its full key. */
   isProved(group: GroupId): boolean {
     return this.#holders.has(group)
+  }
+
+  /** Whether a node has proved, in any poll, that a group has this key. */
+  hasFoundGroupOf(groupSecret: string): boolean {
+    return this.#provedKeys.has(hashOfKey(groupKey(groupSecret)))
   }
 
   /** Whether a node's report may have been ignored only because the node was too busy to prove its keys. */
@@ -70,6 +77,7 @@ export class KeyHolders implements ReportScreen {
     const proofs = await this.#collectProofs(reports, signal)
     for (const group of this.#holders.keys()) this.#holders.set(group, new Set())
     for (const [group, keys] of proofs) {
+      for (const key of keys.values()) this.#provedKeys.add(hashOfKey(key))
       const isUnanimous = new Set(keys.values().map(hashOfKey)).size === 1
       this.#holders.set(group, new Set(isUnanimous ? keys.keys() : []))
       if (isUnanimous) continue

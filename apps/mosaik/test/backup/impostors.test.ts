@@ -185,7 +185,7 @@ describe('an archiver', () => {
       await startImpostor(shop, asOpen)
       hideReports(network)
       let archiver = await shop.follow(reading)
-      await archiver.saved()
+      await archiver.round(({ groups: [first] }) => first.problem === undefined)
       if (when === 'restarts') await archiver.stop()
       await shop.restart(shop.pods[0], { bootstrap: [...archiver.network.local.addresses] })
       await shop.pods[0].network.ready()

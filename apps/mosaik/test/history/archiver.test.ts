@@ -136,7 +136,7 @@ it('stops when its disk is full, and continues once there is space', () =>
 
 it('picks up a group that appears later, and has no moment that lacks its writes', () =>
   inShop(
-    openPrices,
+    openBoth,
     async (shop) => {
       const archiver = await shop.follow()
       await archiver.saved()
@@ -145,7 +145,7 @@ it('picks up a group that appears later, and has no moment that lacks its writes
       const acknowledged = shop.world.clock.now() + 100
       await shop.wait(5_000)
       const later = (await shop.moments()).filter(({ from }) => from > acknowledged)
-      expect(new Set(later.map(({ restorable }) => restorable.length))).toEqual(new Set([2]))
+      expect(new Set(later.map(({ restorable }) => restorable.length))).toEqual(new Set([3]))
     },
     ALONE,
   ))
@@ -193,7 +193,7 @@ it('follows neither side of a conflict', () =>
     await rehearsal.close()
     const [serving] = [join(shop.pods[0], 2), join(shop.pods[1], 2)]
     await serving.execute('INSERT INTO t VALUES (2)')
-    const archiver = await shop.follow()
+    const archiver = await shop.follow({ groupSecrets: [KEY] })
     await archiver.saved()
     const waiting = join(shop.pods[2], 2)
     await archiver.round((round) => problemsOf(round).includes('in conflict'))
@@ -294,7 +294,7 @@ it('has both sides of a partition once they have merged, whichever side it has f
     await inShop(open, async (shop) => {
       const { world, pods } = shop
       await shop.wait(5_000)
-      const archiver = await shop.follow()
+      const archiver = await shop.follow({ groupSecrets: [] })
       await archiver.saved()
       world.partition(followed === 2 ? [pods[2].network, archiver.network] : pods[2].network)
       await shop.wait(10_000)

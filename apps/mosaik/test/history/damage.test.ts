@@ -128,31 +128,50 @@ it('takes no new base for files that its last base does not need, and checks onl
     ALONE,
   ))
 
-it('warns of a key that fits no group, and refuses a wrong one unless its group was missing before', () =>
+it('misses the group of a key until it appears, and refuses a wrong one unless its group was missing before', () =>
   inShop(
     openPrices,
     async (shop) => {
-      const first = await shop.follow()
-      await first.saved()
-      expect(first.warnings).toEqual([expect.stringContaining('belongs to no running group')])
+      const first = await shop.follow({ groupSecrets: [KEY] })
+      await shop.wait(30_000)
+      expect(first.warnings).toEqual([expect.stringContaining('the group of key 1 of --group-secret is not saved now')])
+      const { message } = await latestMoment(await shop.history()).catch((error) => error)
+      const [, id] = /group of key 1 of --group-secret: no running group[^]*--exclude (\w+)/.exec(message)
+      expect(await shop.moments({ exclude: [id] })).not.toEqual([])
       const join = () => shop.pods[0].network.groups.join({ key: groupKey(KEY), machine: createLedger() })
       const ledger = join()
       await ledger.execute(1)
       await first.round(({ groups }) => groups.length === 2 && groups.every(({ problem }) => problem === undefined))
       await first.stop()
+      expect(await shop.moments()).not.toEqual([])
       const wrong = { groupSecrets: ['wrong'] }
       await expect((await shop.follow(wrong)).done).rejects.toThrow('it has another key')
 
       await ledger.close()
-      const second = await shop.follow()
+      const second = await shop.follow({ groupSecrets: [KEY] })
       await shop.wait(10_000)
       await second.stop()
       expect(second.warnings.join()).toContain('the group ledger is not saved now')
+      expect(second.warnings.join()).not.toContain('of key 1')
       await join().execute(1)
       const third = await shop.follow(wrong)
       await shop.wait(10_000)
       await third.stop()
       expect(third.warnings.join()).toContain('the group ledger is not saved now')
+    },
+    ALONE,
+  ))
+
+it('misses the database of a secret until it appears', () =>
+  inShop(
+    openPrices,
+    async (shop) => {
+      const follower = await shop.follow({ secrets: ['former', 'present'] })
+      await shop.wait(30_000)
+      await expect(latestMoment(await shop.history())).rejects.toThrow('group of --collection-secret: no running group')
+      await shop.pods[0].network.database('vault', { secret: 'present' }).ready()
+      expect((await follower.saved()).groups).toHaveLength(2)
+      await follower.stop()
     },
     ALONE,
   ))

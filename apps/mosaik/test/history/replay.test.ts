@@ -78,7 +78,7 @@ it('replays standalone collections, and those with a secret or a capacity', () =
     await expect((await shop.follow()).done).rejects.toThrow(
       'it has a secret; pass it in MOSAIK_CLI_COLLECTION_SECRET or with --collection-secret',
     )
-    const archiver = await shop.follow({ secrets: ['other', 'hush'] })
+    const archiver = await shop.follow({ secrets: ['other', 'hush'], groupSecrets: [] })
     await archiver.saved()
     await Promise.all([users.set('ada', 1), mails.add('hello'), ...[1, 2, 3].map((n) => best.insert(n, `key ${n}`, n))])
     await archiver.saved()
@@ -263,7 +263,7 @@ it.each(['database', 'standalone'])('tells the deletes of a Map from its sets: %
   }
   return inShop(open, async (shop) => {
     const [{ stock, tags }] = shop.pods
-    const archiver = await shop.follow()
+    const archiver = await shop.follow({ groupSecrets: [] })
     await archiver.saved()
     await stock.set('a', 1)
     await stock.delete('a')

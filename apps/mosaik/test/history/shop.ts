@@ -90,7 +90,8 @@ class Shop {
     const network = await this.world.node('shop', { bootstrap: this.#addresses.slice(-4), discovery: { tags: [VISITOR] } })
     const waiting = new Set<(round: Round) => void>()
     const onRound = (each: Round): void => waiting.forEach((check) => check(each))
-    const archiver = startArchiver(network, this.volume.mount(), { groupSecrets: [KEY], onRound, ...options })
+    const groupSecrets = this.program === openPrices ? [] : [KEY]
+    const archiver = startArchiver(network, this.volume.mount(), { groupSecrets, onRound, ...options })
     const round: Follower['round'] = (holds) => {
       const { promise, resolve, reject } = Promise.withResolvers<Round>()
       const since = network.discovery.endpoint.clock.now()

@@ -46,10 +46,14 @@ export async function spareKeys(client: NetworkClient, { own, others }: KnownGro
     // A backup needs no key for a group without a state machine.
     else if (trial === 'unknown' && group.state.machine !== 'none') untried++
   }
-  const titles = Array.from(spare, (secret) => `key ${groupSecrets.indexOf(secret) + 1} of --group-secret`)
+  const titles = Array.from(spare, (secret) => keyTitle(secret, groupSecrets))
   if (spare.size > untried) return titles.map((title) => ({ title, reason: only.length === 0 ? NO_GROUP : NO_NAMESAKE }))
   for (const title of titles) options.onLeftOut?.(`the group of ${title}`, EXCUSED)
   return []
+}
+
+export function keyTitle(secret: string, groupSecrets: readonly string[]): string {
+  return `key ${groupSecrets.indexOf(secret) + 1} of --group-secret`
 }
 
 /**

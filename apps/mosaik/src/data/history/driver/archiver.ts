@@ -65,6 +65,8 @@ class Archiver implements AsyncDisposable {
   readonly #interrupted = new Set<GroupId>()
   /** The groups that the catalog had before the last poll. */
   #announced = new Set<GroupId>()
+  /** The groups of which only a key is known. See `GroupFinder.awaited`. */
+  #awaited: readonly GroupRound[] = []
   /** The monotonic time of the next poll. It is infinite during one. */
   #refreshAt = 0
   /** Set while the files of an earlier archiver are checked. The rounds do not wait for that, because it can take minutes. */
@@ -129,6 +131,7 @@ class Archiver implements AsyncDisposable {
       if (parts.length > 0) this.#finder.remember(subject)
     const overview = await this.#refresh()
     for (const warning of await this.#finder.check(overview)) this.#client.logger.warn('%s', warning)
+    this.#awaited = this.#finder.awaited(overview)
     // A group that was missing before must not keep the archiver from saving the others after a restart.
     const excused = new Set(
       earlier.filter(({ problem }) => problem !== undefined && problem !== FIRST_COPY).map(({ subject }) => subject.group),
@@ -199,6 +202,7 @@ class Archiver implements AsyncDisposable {
       // An ended group's copy may wait behind one that another node sends slowly. The rounds must not keep the old lists of open collections meanwhile.
       this.#disposals = Promise.all([this.#disposals, ...ended.map(([, group]) => group[Symbol.asyncDispose]())]).then(() => {})
       this.#announced = announced
+      this.#awaited = this.#finder.awaited(overview)
       void this.#opened.refresh(Array.from(this.#groups.values(), ({ access }) => access))
       return overview
     } finally {
@@ -215,6 +219,7 @@ class Archiver implements AsyncDisposable {
     const from = Math.floor(clock.now())
     const began = clock.monotonic()
     const unexamined = this.#findNewGroups()
+    const awaited = this.#awaited
     const all = [...this.#groups.values()]
     const onDisk = all.filter((group) => group.isOnDisk)
     const inMemory = all.filter((group) => !group.isOnDisk)
@@ -222,7 +227,7 @@ class Archiver implements AsyncDisposable {
     const read = [...(await this.#read(inMemory, began + WAIT_MS.memory)), ...(await this.#read(onDisk, began + WAIT_MS.disk))]
     this.#signal.throwIfAborted()
     const to = Math.ceil(Math.max(clock.now(), from + clock.monotonic() - began))
-    const groups = [...read.map(({ entries: _, ...group }) => group), ...unexamined]
+    const groups = [...read.map(({ entries: _, ...group }) => group), ...unexamined, ...awaited]
     const round = { from, to, groups, opened: this.#opened.latest }
     const { stamp, isFirst } = await this.#writer.append(
       round,
@@ -230,7 +235,7 @@ class Archiver implements AsyncDisposable {
     )
     if (isFirst) await this.#checkPresent()
     for (const group of all.filter((each) => this.#groups.get(each.access.found.subject.group) === each)) group.onWritten(stamp)
-    for (const each of read) this.#report(each)
+    for (const each of [...read, ...awaited]) this.#report(each)
     this.#options.onRound?.(round)
     if (isFirst) await this.#writer.prune(from - this.#options.keep)
   }

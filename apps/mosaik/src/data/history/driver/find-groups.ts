@@ -1,6 +1,6 @@
 /** Chooses the groups that the archiver follows. They are those that `mosaik backup` would save with the same flags. */
 import { databaseIdOf, databaseKeyOf, groupKeyOf, mayOpen } from '@mosaik/collections/internal'
-import type { GroupId } from '@mosaik/core'
+import { type GroupId, uniqueId } from '@mosaik/core'
 import { groupKey, MosaikError, type PeerId } from '@mosaik/node'
 import type { GroupKey } from '@mosaik/raft'
 import type { NetworkClient } from '../../../connect.ts'
@@ -9,10 +9,13 @@ import type { CollectionState, GroupState, Overview } from '../../../monitor/ind
 import { type AbsentGroup, absentGroups } from '../../backup/absent.ts'
 import { isSavedKind } from '../../backup/file.ts'
 import { isOnDisk, membersOf, type OwnGroup, ownGroups, whyNoMember } from '../../backup/groups.ts'
-import { excludedById, spareKeys } from '../../backup/keys.ts'
+import { excludedById, keyTitle, spareKeys, spareSecrets } from '../../backup/keys.ts'
 import { selectability, unreported } from '../../backup/save.ts'
 import { UNREPORTED } from '../../backup/saver.ts'
 import { type Candidate, type CollectionFilter, collectionTitle, isExcludedBy, matches, passes, select } from '../../backup/selection.ts'
+import type { GroupRound } from '../wire/rounds.ts'
+
+const NO_GROUP = 'no running group has that key or secret; start its members, or restart the archiver without it'
 
 export interface FindOptions extends CollectionFilter {
   /** The secrets of databases and collections. */
@@ -48,6 +51,8 @@ export class GroupFinder {
   readonly #options: FindOptions & { readonly stale: false; readonly onProgress: () => void }
   /** The selected groups that members have once described. One that vanishes stays here, so that it counts as missing. */
   readonly #known = new Map<GroupId, Candidate>()
+  /** The keys that belonged to no running group at the start. */
+  #spareKeys: readonly string[] = []
 
   constructor(client: NetworkClient, options: FindOptions) {
     client.keyHolders.expect(options)
@@ -92,7 +97,29 @@ export class GroupFinder {
     return found
   }
 
-  /** Throws if a word of the filter is ambiguous or matches nothing. Returns warnings about the filter and the keys. */
+  /**
+   * Returns a missing group for each key that has belonged to no group yet, and one if no group has a secret although some were passed.
+   * Such a key may be the only sign of a group whose members are all down.
+   */
+  awaited(overview: Overview): GroupRound[] {
+    const { keyHolders } = this.#client
+    const { groupSecrets, secrets } = this.#options
+    const { own, undescribed, absent } = this.#candidates(overview)
+    const known = [...this.#known.values()]
+    // A known group that is down counts as missing already, and may have any of the keys.
+    const isGroupDown = known.some(({ kind, group }) => kind === 'group' && !keyHolders.isProved(group))
+    const keys = isGroupDown ? [] : this.#spareKeys.filter((key) => !keyHolders.hasFoundGroupOf(key))
+    const all = [...overview.collections, ...overview.databases, ...undescribed, ...absent, ...known, ...own]
+    const lacksSecret = spareSecrets(new Map(), all, { ...this.#options, secrets: secrets.slice(0, 1) }).length > 0
+    const titles = [...keys.map((key) => keyTitle(key, groupSecrets)), ...(lacksSecret ? ['--collection-secret'] : [])]
+    return titles.map((title) => ({
+      subject: { name: `of ${title}`, kind: 'group', group: uniqueId(title) },
+      parts: [],
+      problem: NO_GROUP,
+    }))
+  }
+
+  /** Throws if a word of the filter is ambiguous or matches nothing. Returns warnings about the filter, and notes the spare keys. */
   async check(overview: Overview): Promise<string[]> {
     const { described, own, undescribed, absent } = this.#candidates(overview)
     const others = [...overview.collections, ...overview.databases, ...undescribed, ...absent, ...this.#known.values()]
@@ -105,6 +132,8 @@ export class GroupFinder {
       this.#mayHoldSelected(database, overview) && collectionsIn(database, overview).some((each) => !passes(each, this.#options))
     const partly = described.filter((each) => each.kind === 'database' && isPartly(each))
     const spare = await spareKeys(this.#client, { own, others }, this.#options)
+    const { groupSecrets } = this.#options
+    this.#spareKeys = groupSecrets.filter((key) => spare.some(({ title }) => title === keyTitle(key, groupSecrets)))
     return [
       ...partly.map(
         (each) =>
@@ -113,7 +142,6 @@ export class GroupFinder {
       ...excludedById(this.#client, [...described, ...own], this.#options).map(
         ({ title, reason }) => `the archiver leaves out ${title}: ${reason}`,
       ),
-      ...spare.map(({ title }) => `${title} belongs to no running group; the archiver follows its group once that appears`),
     ]
   }
 
