@@ -25,8 +25,6 @@ export const reads: RegisterInvariant = {
           () => {},
         )
       },
-      // A member that reopens its store may show an earlier state (docs/reference/groups.md, a failing disk).
-      onOpened: (run) => void newest.delete(run),
       onRead: ({ run, index, seen, member, lineage }) => {
         // Skip reads made while the member is in no lineage. The member is then between two identities (incarnations),
         // and still shows the state of the previous one.
