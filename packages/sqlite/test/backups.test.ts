@@ -117,6 +117,45 @@ describe('deleted and overwritten data', { tags: ['slow'] }, () => {
     }
   })
 
+  /** The bytes of this coordinate are `~~~~`, as an integer and as a float. */
+  const GONE = { integer: 0x7e7e7e7e, real: Buffer.from('~~~~').readFloatBE() }
+  const R_TREES = [
+    ['rtree_i32(id, a, b)', 2, GONE.integer],
+    ['rtree(id, a, b, c, d, +label)', 4, GONE.real],
+    ['"RTree" /* (x, y) */ (id, "a,(" DECIMAL(10, 2), [+b], c, d, , e, f, g, h, i, j, +x, +y)', 10, GONE.real],
+  ]
+
+  it.each([
+    { pageSize: 4_096, autoVacuum: 2 },
+    { pageSize: 512, autoVacuum: 0, reserved: 32 },
+  ])('is not in the nodes of an R*Tree in a file with %j', (shape) => {
+    for (const [module, coordinates, gone] of R_TREES) {
+      const path = foreignFile(`CREATE VIRTUAL TABLE "using rtree(a)" USING ${module}`, shape)
+      const table = '"using rtree(a)"'
+      using db = new DatabaseSync(path)
+      const { length } = db.prepare(`SELECT * FROM ${table}`).columns()
+      const values = Array.from({ length: length - 1 }, (_, i) => (i < coordinates ? `iif(i % 3, i, ${gone})` : "'label'"))
+      db.exec(`WITH n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 600) INSERT INTO ${table} SELECT i, ${values} FROM n;
+        DELETE FROM ${table} WHERE id % 3 = 0; INSERT INTO ${table} SELECT i, ${values} FROM (SELECT 3 AS i); DELETE FROM ${table} WHERE id = 3`)
+      const backup = backUp(path)
+      expect(rowsOf(path, `SELECT 1 FROM "using rtree(a)_node" WHERE instr(data, CAST('~~~~' AS BLOB))`)).not.toEqual([])
+      expect(readFileSync(backup).indexOf('~~~~')).toBe(-1)
+      const all = `SELECT *, (SELECT rtreecheck('using rtree(a)')) FROM ${table}`
+      expect(rowsOf(backup, all)).toEqual(rowsOf(path, all))
+    }
+  })
+
+  it('is not in the nodes of a geopoly table, and the backup can be restored', async () => {
+    const triangle = (size) => `('[[1,1],[${size},1],[1,${size}],[1,1]]')`
+    const rows = `INSERT INTO shapes (_shape) VALUES ${[2, 3, GONE.real].map(triangle)}; DELETE FROM shapes WHERE rowid = 3`
+    const path = foreignFile(`CREATE VIRTUAL TABLE shapes USING geopoly(label); ${rows}`, { autoVacuum: 2 })
+    const backup = backUp(path)
+    expect([readFileSync(path).includes('~~~~'), readFileSync(backup).includes('~~~~')]).toEqual([true, false])
+    const found = `SELECT count(*), (SELECT * FROM pragma_integrity_check) FROM shapes WHERE geopoly_overlap(_shape, ${triangle(2)})`
+    expect(rowsOf(backup, found).map(String)).toEqual(['2,ok'])
+    expect((await restored(backup)).isVerified).toBe(true)
+  })
+
   it('is not in a gap of three bytes between two rows', () => {
     const rows = "INSERT INTO t VALUES ('first'), ('shortened~~~'), ('last'); UPDATE t SET v = 'shortened' WHERE rowid = 2"
     const path = foreignFile(`CREATE TABLE t (v); ${rows}`, { autoVacuum: 2 })

@@ -7,10 +7,11 @@ import { crc32 } from 'node:zlib'
 import type { GroupId } from '@mosaik/core'
 import { ID_BYTES } from '@mosaik/core/internal'
 import { blankedNote } from '@mosaik/raft/internal'
-import { FIRST_TRUNK_AT, FREE_COUNT_AT, SCHEMA_ROOT } from '../logic/b-trees.ts'
+import { type Extent, FIRST_TRUNK_AT, FREE_COUNT_AT, pagesOfTree, SCHEMA_ROOT } from '../logic/b-trees.ts'
 import { FILE_HEADER_BYTES, type Image, PAGE_COUNT_AT, PageReader } from '../logic/page-reader.ts'
+import { entryBytesOf, leftoversOf } from '../logic/r-trees.ts'
 import { withRollbacks } from '../logic/rollback-clauses.ts'
-import { RowEdits, type StoredRow, storedRows } from '../logic/stored-rows.ts'
+import { RowEdits, rowsOfPage, type StoredRow, storedRows } from '../logic/stored-rows.ts'
 import { UnusedBytes } from '../logic/unused-bytes.ts'
 import { CHECKSUM_BYTES, hasChecksum, markAsBackup } from './backup-checksum.ts'
 import { fileBytes, imageOfFile, readAt, withFile } from './files.ts'
@@ -32,19 +33,14 @@ export function* backupOfFile(path: string, group?: GroupId): Generator<Uint8Arr
 
 /** Like `backupOfFile`. The backup is only as sound as the image, which the caller must check. */
 export function* backupOfImage(image: Image, group: GroupId | undefined): Generator<Uint8Array> {
-  const reader = new PageReader(image)
-  const schema = storedRows(reader, SCHEMA_ROOT)
-  const pages = new BackupPages(reader, schema)
+  const pages = new BackupPages(new PageReader(image))
   let sum = 0
   let sent = 0
-  if (!reader.hasPointerMap) {
-    // The survey reads the whole file. Single bytes of the header let the caller serve others meanwhile, and show its reader the progress.
-    const header = pages.header()
-    const step = Math.max(SURVEY_PAGES, Math.ceil(image.pages / header.length))
-    let surveyed = 0
-    for (const _ of pages.unused.survey([SCHEMA_ROOT, ...schema.map(rootOf).filter((root) => root > 0)]))
-      if (++surveyed % step === 0 && sent < header.length) yield header.subarray(sent, ++sent)
-  }
+  // The survey can read the whole file twice. Single bytes of the header let the caller serve others meanwhile, and show its reader the progress.
+  const header = pages.header()
+  const step = Math.max(SURVEY_PAGES, Math.ceil((2 * image.pages) / header.length))
+  let surveyed = 0
+  for (const _ of pages.survey()) if (++surveyed % step === 0 && sent < header.length) yield header.subarray(sent, ++sent)
   const perPiece = PIECE_BYTES / image.pageSize
   for (let first = 1; first <= pages.count; first += perPiece) {
     const piece = pages.read(first, Math.min(perPiece, pages.count - first + 1))
@@ -66,19 +62,46 @@ export function groupOfBackup(path: string): GroupId | undefined {
 /** The pages of a backup. The last one is new: it is the first trunk of the freelist, and has the space for the group's id and the checksum. */
 class BackupPages {
   readonly count: number
-  readonly unused: UnusedBytes
+  readonly #unused: UnusedBytes
   readonly #reader: PageReader
   readonly #edits: RowEdits
+  readonly #schema: readonly StoredRow[]
+  readonly #encoding: number
+  /** The bytes of each page that R*Trees have left of removed entries. */
+  readonly #leftovers = new Map<number, Extent[]>()
 
-  constructor(reader: PageReader, schema: readonly StoredRow[]) {
+  constructor(reader: PageReader) {
     this.#reader = reader
+    this.#schema = storedRows(reader, SCHEMA_ROOT)
     this.count = reader.nextUsablePage()
-    this.unused = new UnusedBytes(reader)
+    this.#unused = new UnusedBytes(reader)
     this.#edits = new RowEdits(reader)
-    const encoding = reader.load(1).readUInt32BE(ENCODING_AT)
-    for (const row of schema) {
-      this.#restoreRollbacks(row, encoding)
-      if (textOf(row, SCHEMA.name, encoding) === '_mosaik') this.#blankNote(rootOf(row))
+    this.#encoding = reader.load(1).readUInt32BE(ENCODING_AT)
+    for (const row of this.#schema) {
+      this.#restoreRollbacks(row, this.#encoding)
+      if (textOf(row, SCHEMA.name, this.#encoding) === '_mosaik') this.#blankNote(rootOf(row))
+    }
+  }
+
+  /** Finds what `read` must clear and cannot see in a single page. It yields after each page that it has read. */
+  *survey(): Generator<void> {
+    const stored = this.#schema.filter((row) => rootOf(row) > 0)
+    if (!this.#reader.hasPointerMap) yield* this.#unused.survey([SCHEMA_ROOT, ...stored.map(rootOf)])
+    const text = (row: StoredRow, column: number): string => textOf(row, column, this.#encoding)
+    const roots = new Map(stored.map((row) => [text(row, SCHEMA.name), rootOf(row)]))
+    for (const row of this.#schema) {
+      const sql = text(row, SCHEMA.sql)
+      const entryBytes = sql.startsWith('CREATE VIRTUAL TABLE') ? entryBytesOf(sql) : undefined
+      const root = roots.get(`${text(row, SCHEMA.name)}_node`)
+      if (entryBytes !== undefined && root !== undefined) yield* this.#surveyNodes(root, entryBytes)
+    }
+  }
+
+  *#surveyNodes(root: number, entryBytes: number): Generator<void> {
+    for (const page of pagesOfTree(this.#reader, root)) {
+      const places = rowsOfPage(this.#reader, page).flatMap((row) => leftoversOf(row, entryBytes))
+      for (const place of places) this.#leftovers.getOrInsert(place.page, []).push(place)
+      yield
     }
   }
 
@@ -99,7 +122,8 @@ class BackupPages {
     for (let page = first; page < first + count; page++) {
       const bytes = piece.subarray((page - first) * pageSize, (page - first + 1) * pageSize)
       this.#edits.pages.get(page)?.copy(bytes)
-      if (page <= pages) this.unused.clear(page, bytes)
+      if (page <= pages) this.#unused.clear(page, bytes)
+      for (const { at, length } of this.#leftovers.get(page) ?? []) bytes.fill(0, at, at + length)
       if (page === 1) this.header().copy(bytes)
       if (reader.hasPointerMap && page === reader.mapOf(this.count)) reader.markAsFree(this.count, bytes)
       if (page === this.count) bytes.writeUInt32BE(reader.load(1).readUInt32BE(FIRST_TRUNK_AT))

@@ -1,6 +1,6 @@
 /** Finds the `SELECT` or `VALUES` that gives an insert its rows. */
 import { isNamed } from './parameters.ts'
-import { masked, parameterSlots, withoutParameters } from './sql-text.ts'
+import { outerText, parameterSlots } from './sql-text.ts'
 import { WORD } from './statement-targets.ts'
 
 /** The part of an insert between its `WITH` and its source. */
@@ -10,17 +10,6 @@ const TARGET = new RegExp(
 )
 const UPSERT = /\bON\s+CONFLICT\s*(?:\(|DO\b)|$/i
 const ONE_ROW = /^(?:DEFAULT\s+VALUES|VALUES\s*\( *\))\s*$/i
-
-/** Like `masked`, and also blanks out all that stands in parentheses. */
-function outerText(sql: string): string {
-  let depth = 0
-  return masked(withoutParameters(sql)).replace(/[()]|[^()]+/g, (part) => {
-    if (part === ')') depth--
-    const shown = depth > 0 ? ' '.repeat(part.length) : part
-    if (part === '(') depth++
-    return shown
-  })
-}
 
 /** Returns the source as a query, unless the statement is not an insert, has a single row, or has `RETURNING`. */
 export function sourceOfInsert(statement: string): string | undefined {

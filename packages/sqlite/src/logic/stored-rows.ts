@@ -23,9 +23,12 @@ export interface StoredRow {
 
 /** Returns the rows of a table that has rowids. */
 export function storedRows(reader: PageReader, root: number): StoredRow[] {
-  const places = [...pagesOfTree(reader, root)].flatMap((page) => extentsOfRows(reader, page))
-  return places.map((extents) => {
-    const record = Buffer.concat(extents.map(({ page, at, length }) => Buffer.copyBytesFrom(reader.load(page), at, length)))
+  return [...pagesOfTree(reader, root)].flatMap((page) => rowsOfPage(reader, page))
+}
+
+export function rowsOfPage(reader: PageReader, page: number): StoredRow[] {
+  return extentsOfRows(reader, page).map((extents) => {
+    const record = Buffer.concat(extents.map((part) => Buffer.copyBytesFrom(reader.load(part.page), part.at, part.length)))
     return { extents, values: valuesOf(record) }
   })
 }
