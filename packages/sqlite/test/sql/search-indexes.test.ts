@@ -26,7 +26,7 @@ describe.each(['fts4', 'fts5'])('beside %s', (module) => {
     ['DELETE FROM search WHERE rowid < 3', 2, 0],
   ])('%s leaves changes() at %d and last_insert_rowid() at %d', async (first, changed, last) => {
     const values = 'changes(), last_insert_rowid()'
-    for (const rows of [`VALUES (${values})`, `VALUES (${values}), (changes(), ${last})`, `SELECT ${values}`]) {
+    for (const rows of [`VALUES (${values})`, `VALUES (${values}), (${values})`, `SELECT ${values}`]) {
       await using sql = openTestSql()
       await sql.executeMultiple(schemaWith(module))
       await sql.batch([first, `INSERT INTO log (changed, last) ${rows}`])
