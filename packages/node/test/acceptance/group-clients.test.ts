@@ -161,6 +161,37 @@ it("a merge resubmits a client's commands, although it has already written in th
   }),
 )
 
+it.each([
+  ['has seen an earlier one', ['seen']],
+  ['has seen none', []],
+])('a command that a merge has resubmitted runs once, if its client has missed the reply and %s', { tags: ['slow'] }, (_, seen) =>
+  stage(8, async (scene) => {
+    const options = { replicas: undefined, quorum: 1, consensus: 'fast', resubmit: true }
+    const { nodes, groups, node, client, replica } = await service(scene, options)
+    await scene.pass(5_000)
+    await client.execute('first')
+    const former = replica()
+    const [child, parent] = [groups[nodes.indexOf(former)], groups[nodes.findIndex((each) => each !== former)]]
+    const others = nodes.filter((each) => each !== former)
+    const rejoin = scene.world.partition(former, others)
+    scene.world.partition(node, others)
+    await scene.pass(30_000)
+    for (const order of seen) await client.execute(order)
+    const stop = child.position.listen(() => scene.world.partition(node, former))
+    const code = codeOf(client.execute('doubtful', { timeout: '5m' }))
+    await parent.executeMany(['a', 'b', 'c'])
+    await scene.pass(1_000)
+    stop()
+    rejoin()
+    await scene.pass(30_000)
+    const merged = ['first', 'a', 'b', 'c', ...seen, 'doubtful']
+    expect((await parent.query('all')).result).toEqual(merged)
+    scene.world.heal()
+    const outcome = await code
+    expect([(await parent.query('all')).result, outcome]).toEqual([merged, 'ERR_SUPERSEDED'])
+  }),
+)
+
 it('a client is served only while it has a valid ticket', () =>
   stage(7, async (scene) => {
     const [member, node] = await scene.nodes(2, { logger: false })

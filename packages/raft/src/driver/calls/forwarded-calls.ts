@@ -1,7 +1,7 @@
 import { type CloseReason, CloseReasons, type PeerId } from '@mosaik/core'
 import { createFifo } from '@mosaik/core/internal'
 import { sizeOfCall, URGENT_LANE, WINDOW, type Lane } from '../../link/wire.ts'
-import { entryCountOf } from '../../logic/entry.ts'
+import { type CommandsData, entryCountOf, type RunData } from '../../logic/entry.ts'
 import { COMMAND_LEVEL } from '../../logic/level.ts'
 import type { Proposal } from '../../logic/messages.ts'
 import type { Index } from '../../logic/types.ts'
@@ -9,6 +9,7 @@ import type { GroupDescription } from '../../types.ts'
 import { CommandSealer, gatherRuns, type SealedCommands } from '../../wire/run-codec.ts'
 import type { DriverContext } from '../context.ts'
 import { type CallOutcome, LogPlace } from './call.ts'
+import { withCaller } from './pending-proposals.ts'
 
 /** The proposals of clients have ids from here on, which a member's own command numbers never reach. */
 export const FIRST_FORWARDED_ID: number = 2 ** 50
@@ -263,11 +264,14 @@ export class ForwardedCalls {
     let id = this.#nextId
     for (const call of calls) this.#inFlight.set((call.id = this.#nextId++), Object.assign(call, { triedAt: now }))
     const batches = calls.map(({ data }) => data)
+    // A client sends the low-water mark 0 with the calls that it has sent to another lineage before.
+    const hasMoved = batches.some(({ lowWater }) => lowWater === 0)
+    const entries = (): (CommandsData | RunData)[] => (hasMoved ? batches.map((batch) => withCaller(batch.open())) : gatherRuns(batches))
     // The leader lets a proposal with the id 0 pass a flood of writes.
     const proposals: Proposal[] =
       session.lane === URGENT_LANE
         ? batches.map((batch) => ({ id: 0, data: batch.open() }))
-        : gatherRuns(batches).map((data) => ({ id: (id += entryCountOf(data)) - entryCountOf(data), data }))
+        : entries().map((data) => ({ id: (id += entryCountOf(data)) - entryCountOf(data), data }))
     if (session.owesAgain) proposals[0] = { ...(proposals[0] as Proposal), again: true }
     session.owesAgain = false
     return proposals
