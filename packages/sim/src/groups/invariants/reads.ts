@@ -19,9 +19,9 @@ export const reads: RegisterInvariant = {
         if (!run.isOpen || run.mayFail || index >= run.applied.index) return
         const problem = `${run.name} reports log position ${index}, but its state is that of index ${run.applied.index}`
         if (!run.isOnDisk) return fail(problem)
-        // A machine on disk opens before the log is read, so its member must refuse queries meanwhile.
+        // A machine on disk opens before the log is read, so its member must refuse or delay queries meanwhile.
         run.group.query(0, { consistency: 'weak' }).then(
-          () => fail(problem),
+          (answer) => answer.index === index && fail(problem),
           () => {},
         )
       },
