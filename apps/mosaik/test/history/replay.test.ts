@@ -214,12 +214,12 @@ it.each([
   }),
 )
 
-/** It counts the commands that find its text whole, and its first command cuts that text within a character. */
+/** It counts the commands that find its text whole, and each command cuts that text within a character. */
 function createCutter() {
   let state = { text: '', whole: 0 }
   return {
     ...createLedger(),
-    apply: () => void (state = { text: state.text || '😀'.slice(0, 1), whole: state.whole + Number(state.text.isWellFormed()) }),
+    apply: () => void (state = { text: '😀'.slice(0, 1), whole: state.whole + Number(state.text.isWellFormed()) }),
     snapshot: () => state,
     install: (saved) => void (state = saved),
   }
@@ -228,7 +228,7 @@ function createCutter() {
 it('replaces a lone surrogate at the same snapshot as the replicas', () =>
   inShop(openOwn(createCutter, { retention: { entries: 8 } }), async (shop) => {
     await (await shop.follow()).saved()
-    for (let i = 0; i < 40; i++) await shop.pods[0].group.execute(1)
+    for (let i = 0; i < 80; i++) await shop.pods[0].group.execute(1).then(() => shop.wait(200))
     await shop.wait(3_000)
     expect((await shop.stateAt('latest', { machineNamed: createCutter })).replayed[0].verifiedAt).toBeGreaterThan(0)
   }))
