@@ -29,7 +29,7 @@ const opened = new WeakSet<Groups>()
  *
  * `memory` limits their bytes. Beyond either limit, writes that add data reject with `ERR_FULL`:
  * - `total` is the network's `memoryLimit`. Default: a quarter of the container's or host's memory beyond 128 MiB.
- * - `heap` is the part in the JavaScript heap. Default: half of the heap, or no limit if `total` is `Infinity`.
+ * - `heap` is the part in the JavaScript heap. Default: half of the heap (less below 96 MiB), or no limit if `total` is `Infinity`.
  *
  * Throws `ERR_INVALID_OPTION`, or `ERR_ALREADY_EXISTS` if the node already has collections.
  */

@@ -4,6 +4,8 @@ import type { MemoryLimits } from './memory-budget.ts'
 
 /** What a process takes before it holds any data. */
 const RUNTIME_BYTES = 128 * 2 ** 20
+/** What a heap needs besides the data: for the program's code, and for the gaps between large values. */
+const SPARE_HEAP_BYTES = 48 * 2 ** 20
 const MEMORY = optionNames<MemoryLimits>('createCollections', { total: true, heap: true })
 
 type GivenLimits = { readonly [Name in keyof MemoryLimits]?: number | undefined }
@@ -26,8 +28,14 @@ export function chooseLimits({ logger, memory = systemMemory() }: Endpoint, give
  */
 export function memoryLimits(given: GivenLimits, memory: { total: number; heap: number }): MemoryLimits {
   const total = given.total ?? Math.floor(Math.max(memory.total - RUNTIME_BYTES, memory.total / 2) / 4)
-  const heap = given.heap ?? (given.total === Infinity ? Infinity : Math.floor(memory.heap / 2))
+  const heap = given.heap ?? (given.total === Infinity ? Infinity : shareOfHeap(memory.heap))
   return { total, heap }
+}
+
+/** Returns half of the heap, or less of one so small that the other half is not enough. It is at least a quarter. */
+function shareOfHeap(heap: number): number {
+  const available = Math.max(heap - SPARE_HEAP_BYTES, heap / 4)
+  return Math.floor(Math.min(heap / 2, available))
 }
 
 /** Returns the log line that states the limits, and where they come from. */

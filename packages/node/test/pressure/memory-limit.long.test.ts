@@ -157,6 +157,11 @@ it('the limit comes from the variable or the machine, and a bad value is named',
   expect(memoryLimits({}, { total: 2 ** 27, heap: 2 ** 26 }).total).toBe(2 ** 24)
 })
 
+it('a small heap keeps more than half for the program', () => {
+  const shareOf = (mib) => memoryLimits({}, { total: Infinity, heap: mib * 2 ** 20 }).heap / 2 ** 20
+  expect([32, 64, 80, 96, 128, Infinity].map(shareOf)).toEqual([8, 16, 32, 48, 64, Infinity])
+})
+
 it('the log states the limit and its source', () => {
   const memory = { total: 2 ** 29, heap: 2 ** 27, source: '/sys/fs/cgroup/memory.max' }
   expect(describeLimits(memoryLimits({}, memory), memory, false)).toBe(
