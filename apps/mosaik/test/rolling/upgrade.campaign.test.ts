@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url'
 import { createNetwork, defineMap } from '@mosaik/node'
 import bullmq from 'bullmq/package.json' with { type: 'json' }
 import { expect, it, onTestFinished } from 'vitest'
+import { PREVIOUS_RELEASE } from '../../../../packages/raft/src/logic/level.ts'
 import { createProjects } from '../../../../tools/projects.ts'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { root } from '../../../../tools/test/workspace.ts'
@@ -37,7 +38,7 @@ function entriesIn(dataDir, table) {
   return rows.map(({ client, number }) => `${client} ${number}`).sort()
 }
 
-it.each([undefined, '0.9'])(
+it.each([PREVIOUS_RELEASE, undefined, '0.9'])(
   'a service of the previous release with clients, BullMQ and SQLite is upgraded, rolled back and upgraded again, and applies each write once, with compatibleWith %s',
   async (compatibleWith) => {
     const wayBack = compatibleWith === undefined ? {} : { MOSAIK_COMPATIBLE_WITH: compatibleWith }
@@ -84,7 +85,8 @@ it.each([undefined, '0.9'])(
     for (let n = 0; n < 4; n++) await start(previous)
     await shop.works()
     for (const release of [current, previous, current]) {
-      await upgradeAndBackUp(shop) // the way back stays open
+      // Before a rollback, only the variable keeps `upgrade()` from raising the groups to a level that the previous release lacks.
+      if (release === current || compatibleWith !== undefined) await upgradeAndBackUp(shop)
       const clients = shop.living
       // Two clients roll back first, as the manual advises. The other two meet replicas that are older than they are.
       if (release === previous) await replace(clients.splice(0, 2), release)
@@ -97,7 +99,7 @@ it.each([undefined, '0.9'])(
     const counts = judge.database('shop').reader(defineMap('counts'))
     const ledger = judge.groups.join({ ...ledgerOptions(), copy: false })
     await judge.ready()
-    if (compatibleWith !== undefined) await expect(ledger.execute(NEEDS_LEVEL)).rejects.toThrow('is refused')
+    if (compatibleWith === '0.9') await expect(ledger.execute(NEEDS_LEVEL)).rejects.toThrow('is refused')
     await upgradeAndBackUp(shop)
     await ledger.execute(NEEDS_LEVEL)
     await shop.works()
