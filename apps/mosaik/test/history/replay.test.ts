@@ -214,25 +214,6 @@ it.each([
   }),
 )
 
-/** It counts the commands that find its text whole, and each command cuts that text within a character. */
-function createCutter() {
-  let state = { text: '', whole: 0 }
-  return {
-    ...createLedger(),
-    apply: () => void (state = { text: '😀'.slice(0, 1), whole: state.whole + Number(state.text.isWellFormed()) }),
-    snapshot: () => state,
-    install: (saved) => void (state = saved),
-  }
-}
-
-it('replaces a lone surrogate at the same snapshot as the replicas', () =>
-  inShop(openOwn(createCutter, { retention: { entries: 8 } }), async (shop) => {
-    await (await shop.follow()).saved()
-    for (let i = 0; i < 80; i++) await shop.pods[0].group.execute(1).then(() => shop.wait(200))
-    await shop.wait(3_000)
-    expect((await shop.stateAt('latest', { machineNamed: createCutter })).replayed[0].verifiedAt).toBeGreaterThan(0)
-  }))
-
 it('takes a new base after the replicas have rejected an entry that it has saved', () =>
   inShop(
     openOwn(() => sqlMachine(TABLE)),

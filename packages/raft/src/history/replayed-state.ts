@@ -58,7 +58,7 @@ export class ReplayedMemory implements ReplayedState {
   }
 
   onMark(index: Index): void {
-    remember(this.#views, index, this.#applier.view(this.#memory.viewAtMark()))
+    remember(this.#views, index, this.#applier.view(this.#memory.view()))
   }
 
   onRoot(mark: Index, root: string): void {

@@ -176,21 +176,6 @@ it('a lone surrogate warns once, and the log is trimmed', async () => {
   expect(Math.min(...service.stored())).toBeGreaterThan(0)
 })
 
-it('a member that has applied a cut text agrees with one that has loaded it from a snapshot', async () => {
-  const cutting = () => {
-    const machine = ledger()()
-    return { ...machine, apply: (order) => machine.apply(order.slice(0, -1)) }
-  }
-  await using service = await start(cutting)
-  await service.write(1, '😀')
-  await service.write(20, 'x')
-  const { cluster } = service
-  const restarted = cluster.running[2]
-  cluster.crash(restarted)
-  await cluster.restart(restarted)
-  expect((await service.states()).map(([first]) => first)).toEqual(Array(3).fill('0\ufffd'))
-})
-
 it.each([
   () => new Map([[1n << 40n, new Set([new Date(5)])]]),
   () =>

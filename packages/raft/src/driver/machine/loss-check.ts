@@ -10,10 +10,9 @@ export const KEPT: Codec<unknown> = cbor({ compatible: true })
 
 /** Notices the content that a machine's replies and snapshots lose in the default codec. */
 export class LossCheck {
-  /** Number of values in which a lone surrogate has been replaced. */
-  replacements = 0
   readonly #logger: Logger
   #loss: string | undefined
+  #hasWarnedOfText = false
 
   constructor(logger: Logger) {
     this.#logger = logger
@@ -26,8 +25,9 @@ export class LossCheck {
         this.#loss = text
         return
       }
-      if (this.replacements++ === 0)
+      if (!this.#hasWarnedOfText)
         this.#logger.warn('%s, and is stored with U+FFFD in its place; call toWellFormed() in apply()', logOnly(text))
+      this.#hasWarnedOfText = true
     }
     return { encode: (value) => encodeCompatibly(value, name, onLoss), decode: KEPT.decode }
   }

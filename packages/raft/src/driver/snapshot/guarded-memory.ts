@@ -31,7 +31,9 @@ export class GuardedMemory {
 
   /** Resets the state to what it was before the first command. */
   clear(): void {
-    this.#install(this.#genesis.source)
+    const receiver = this.receiver()
+    receiver.add([...this.#genesis.source.items()])
+    receiver.commit()
     this.#loss = this.#genesis.loss
   }
 
@@ -42,24 +44,6 @@ export class GuardedMemory {
     } catch (error) {
       return failedSource(error as Error)
     }
-  }
-
-  /**
-   * Like `view`, for a `snapshot-mark` entry. A snapshot has U+FFFD in place of a lone surrogate, so the machine installs such a
-   * snapshot at once. Otherwise it would differ from a member that loads the snapshot. Throws `ERR_GROUP_FAILED`.
-   */
-  viewAtMark(): SnapshotSource {
-    const { losses } = this.#machine
-    const before = losses.replacements
-    const view = this.view()
-    if (losses.replacements > before) this.#install(view)
-    return view
-  }
-
-  #install(source: SnapshotSource): void {
-    const receiver = this.receiver()
-    receiver.add([...source.items()])
-    receiver.commit()
   }
 
   /**

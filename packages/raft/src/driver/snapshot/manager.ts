@@ -206,8 +206,7 @@ export class SnapshotManager implements StateKeeper {
   take({ index }: SnapshotMeta): Promise<TakenSnapshot | undefined> {
     const { applier, env } = this.#context
     const { signal } = this.#aborter
-    const sections = applier.view(this.#memory.viewAtMark())
-    this.#unhashed.set(index, { sections, annex: applier.annex(), stateBytes: this.#noteSnapshot() })
+    this.#unhashed.set(index, { sections: this.#view(), annex: applier.annex(), stateBytes: this.#noteSnapshot() })
     for (const oldest of this.#unhashed.keys()) {
       if (this.#unhashed.size < MAX_HELD) break
       this.#unhashed.delete(oldest)
