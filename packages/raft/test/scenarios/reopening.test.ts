@@ -72,7 +72,7 @@ it('a member that reopens its store has its term, identity and state without a l
 
 it.each([
   ['.snap', undefined],
-  ['.annex', 'root hash'],
+  ['.annex', '.annex file may be missing'],
 ])('a member whose %s files are deleted restarts with its whole state, or not at all', async (ending, refusal) => {
   await using cluster = await start(1, 1)
   const member = await cluster.settled()

@@ -46,6 +46,8 @@ import { SnapshotSkips } from '../state/skips.ts'
  * their root hash. Above the limit, the oldest is dropped.
  */
 const MAX_HELD = 4
+const INCOMPLETE =
+  'Its .annex file may be missing. Put that file back, or start this member with an empty directory if the other members have the data'
 const REENCODED =
   'the state that was installed from the snapshot at index %d encodes to other bytes, so members of different releases will differ at the next snapshot, and the minority will rejoin%s'
 
@@ -248,7 +250,8 @@ export class SnapshotManager implements StateKeeper {
         } else begin().add(chunk)
       }
       const { root } = begin()
-      if (root !== meta.root) throw new MosaikError('ERR_STORAGE', `the stored snapshot's root hash is ${root} instead of ${meta.root}`)
+      if (root !== meta.root)
+        throw new MosaikError('ERR_STORAGE', `the stored snapshot's root hash is ${root} instead of ${meta.root}. ${INCOMPLETE}`)
       this.#offer(meta, { state: begin().commit(), annex: this.#context.applier.annex() })
       this.room.onStored(this.#noteSnapshot())
       return annex.contributions()
