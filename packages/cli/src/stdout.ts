@@ -39,8 +39,12 @@ export function guardStdout(program: string): AbortSignal {
 }
 
 function isStored(fd: number): boolean {
-  const stats = fstatSync(fd)
-  return stats.isFile() || stats.isBlockDevice()
+  try {
+    const stats = fstatSync(fd)
+    return stats.isFile() || stats.isBlockDevice()
+  } catch {
+    return false // Windows's builds of Node cannot examine every handle that they can write to, as under Wine
+  }
 }
 
 /**
