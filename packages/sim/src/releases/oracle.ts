@@ -24,6 +24,8 @@ export class ReleasesOracle {
   /** The lineages that have acknowledged a write in this episode, and when each did so first. */
   #lineages: { readonly map: string; readonly id: string; readonly since: number }[] = []
   readonly #voters = new Map<Handle, string>()
+  /** The pods that can have received their state from one without `existing`. A state that they have started themselves excuses no fork. */
+  readonly #joined = new Set<Pod>()
   #isSplitInSurge = false
   #mayFork = false
   #dueSince = 0
@@ -110,7 +112,11 @@ export class ReleasesOracle {
     for (const { release, volume } of pods) volume.hasState &&= release.hasDataDir
     if (pods.some(({ release }) => !release.hasCoupons)) for (const write of this.#writes) write.isOrphaned ||= write.map === 'coupons'
 
-    const founders = pods.filter(({ process, isJoinOnly }) => process !== undefined && (!isJoinOnly || process.copy.hasState))
+    for (const pod of pods) {
+      const reachesOldPod = pods.some(({ isJoinOnly, isCutOff }) => !isJoinOnly && isCutOff === pod.isCutOff)
+      if (pod.process?.copy.hasState === true && reachesOldPod) this.#joined.add(pod)
+    }
+    const founders = pods.filter((pod) => pod.process !== undefined && (!pod.isJoinOnly || this.#joined.has(pod)))
     this.#mayFork ||= founders.length >= replicas + run.majority || pods.some(({ release }) => !release.hasReplicas)
 
     const sides = [false, true].map((side) => pods.filter((pod) => pod.isCutOff === side && isIntact(pod)))
