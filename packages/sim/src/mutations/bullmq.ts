@@ -10,7 +10,7 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     find: 'view.get(key) === text',
     replacement: "key.endsWith('/head') || view.get(key) === text",
     invariant: 'started-once',
-    seed: 22,
+    seed: 1,
   },
   {
     name: 'bullmq-without-receipts',
@@ -34,7 +34,7 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     find: '!this.held.isEmpty &&',
     replacement: 'false &&',
     invariant: 'closes-drain',
-    seed: 1,
+    seed: 3,
   },
   {
     name: 'bullmq-merge-goes-unnoticed',
@@ -42,7 +42,7 @@ export const BULLMQ_FAULTS: readonly Fault[] = [
     find: 'if (this.#markers.join() !== expected)',
     replacement: 'if (false)',
     invariant: 'derived-entries',
-    seed: 6010,
+    seed: 6001,
   },
   {
     name: 'bullmq-repair-leaves-stale-places',

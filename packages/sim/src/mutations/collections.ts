@@ -175,7 +175,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     file: 'collections/src/host/local-copy.ts',
     find: 'Math.min(applied, ',
     replacement: 'Math.min(this.log.committed, ',
-    invariant: 'changes-tell-all',
+    invariant: 'same-version-same-state',
     seed: 2,
   },
   {

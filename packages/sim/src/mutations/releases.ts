@@ -79,7 +79,7 @@ export const RELEASES_FAULTS: readonly Fault[] = [
     file: 'raft/src/driver/member/incarnation.ts',
     find: 'existing: settings.existing,',
     replacement: 'existing: false,',
-    invariant: 'writes-stay',
+    invariant: 'one-lineage',
     seed: 296,
   },
 ]
@@ -201,7 +201,7 @@ export const FLEET_FAULTS: readonly Fault[] = [
     find: 'if (peerId !== s.leader) return\n',
     replacement: 'return\n',
     invariant: 'vanished-leaders-go',
-    seed: 326,
+    seed: 342,
     from: 326,
   },
   {
@@ -210,7 +210,7 @@ export const FLEET_FAULTS: readonly Fault[] = [
     find: '?.(peerId)) !== true) return',
     replacement: '?.(peerId)) === undefined) return',
     invariant: 'blocked-leaders-stay',
-    seed: 326,
+    seed: 342,
     from: 326,
   },
   {
@@ -219,8 +219,8 @@ export const FLEET_FAULTS: readonly Fault[] = [
     find: 'mayWait && wasCaughtUp(s, peer)',
     replacement: 'false',
     invariant: 'voters-come-to-rest',
-    seed: 830,
-    from: 830,
+    seed: 694,
+    from: 694,
   },
   {
     name: 'distant-voter-seems-silent-at-rest',
