@@ -191,7 +191,7 @@ export class FleetOracle {
       if (replica.slot.hasDisk) this.#diskRanAt = run.now
       if (lineage === undefined) continue
       if (this.#joined.get(replica)?.lineage !== lineage && network.isReady) this.#joined.set(replica, { lineage, at: run.now })
-      if (!isLeader || !knowsData(replica.process)) continue
+      if (!isLeader || !network.isReady || !knowsData(replica.process)) continue
       const names = members.value.flatMap(({ peerId, standing }) => (standing === 'voter' ? (this.#fleet.names.get(peerId) ?? []) : []))
       const voters = `${names.join(', ')} in lineage ${lineage.slice(0, 8)}`
       if (voters !== this.#voters) run.log(`${replica.name} leads ${voters}`)
