@@ -23,8 +23,8 @@ it.each([
 })
 
 it("keeps none of a command's rows beyond a large reply, and still counts them as release 0.10 does", () =>
-  withPods(async ({ start }) => {
-    const [{ sql }] = await start(1)
+  withPods(async ({ add }) => {
+    const { sql } = await add('a', { replicas: 1, groups: { compatibleWith: '0.14' } })
     await sql.execute('CREATE TABLE t (v)')
     using runs = vi.spyOn(StatementRunner.prototype, 'execute')
     await sql.migrate([`INSERT INTO t ${counted(1_000, 'i')} RETURNING zeroblob(1023)`])
@@ -32,6 +32,14 @@ it("keeps none of a command's rows beyond a large reply, and still counts them a
     // A row counts 56 bytes beside its blob.
     const migrate = (bytes) => codeOf(sql.migrate([counted(128, `zeroblob(${bytes})`)]))
     expect([await migrate(2 ** 20 - 55), await migrate(2 ** 20 - 56)]).toEqual(['SQLITE_TOOBIG', 'ok'])
+  }))
+
+it("keeps none of a migration's rows beyond its limit at level 7", () =>
+  withPods(async ({ start }) => {
+    const [{ sql }] = await start(1)
+    using runs = vi.spyOn(StatementRunner.prototype, 'execute')
+    expect(await codeOf(sql.migrate([counted(5_000, 'zeroblob(1023)')]))).toBe('SQLITE_TOOBIG')
+    expect(Math.max(...runs.mock.results.map(({ value }) => value?.rows?.length ?? 0))).toBe(1_025)
   }))
 
 it('ends the read of a client as soon as it cannot be sent, also in a transaction', () =>

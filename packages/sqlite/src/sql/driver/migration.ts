@@ -25,7 +25,7 @@ export function runMigration(connection: GuardedConnection, statements: readonly
   const outcome = runEach(
     statements,
     (one, tally) => (scriptStepOf(one.sql) === 'keys on' ? emptyResult() : runOne(connection, one, tally)),
-    replyTally(MAX_MIGRATION_BYTES),
+    keepsMigrationResults ? replyTally(MAX_MIGRATION_BYTES) : replyTally(),
   )
   if (outcome.failure !== undefined) return outcome
   if (keepsMigrationResults && selectedBytes(outcome) > MAX_MIGRATION_BYTES)
