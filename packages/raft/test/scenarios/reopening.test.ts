@@ -88,23 +88,3 @@ it.each([
     expect(machine.lines).toEqual([...lines, 'next'])
   } else await expect(written).rejects.toMatchObject({ code: 'ERR_STORAGE', message: expect.stringContaining(refusal) })
 })
-
-it('a weak query waits while a member rebuilds its state, and needs no leader afterwards', async () => {
-  await using cluster = await start(1, 3, 1000)
-  const leader = await cluster.settled()
-  const { group, disk } = leader
-  const { index } = await cluster.run(group.execute('kept'))
-  const queried = (): Promise<number> => group.query(null, { consistency: 'weak' }).then((answer) => answer.index)
-  const answers: Promise<number>[] = []
-  const stop = group.position.listen((position) => {
-    // The member takes calls again only after it has reset its state.
-    if (position.index === 0) answers.push(group.when.committed(0).then(queried))
-  })
-  disk.plan({ call: 1, error: 'EIO' })
-  await expect(cluster.run(group.execute('lost'))).rejects.toMatchObject({ code: 'ERR_STORAGE' })
-  await cluster.until(() => answers.length > 0, 'the reopening')
-  stop()
-  expect(await cluster.run(answers[0] as Promise<number>)).toBeGreaterThanOrEqual(index)
-  cluster.partition(leader)
-  expect(await cluster.run(queried())).toBeGreaterThanOrEqual(index)
-})
