@@ -88,3 +88,55 @@ it.each([
     expect(machine.lines).toEqual([...lines, 'next'])
   } else await expect(written).rejects.toMatchObject({ code: 'ERR_STORAGE', message: expect.stringContaining(refusal) })
 })
+
+// A sole voter leads at once, while it still replays a long log.
+it.each([
+  ['is refused by a follower', 3, 100, (group) => group.when.committed(0), 'ERR_OFFLINE'],
+  ['waits on a leader', 1, 40_000, (group) => group.when.isLeader(), 'current'],
+])('during a rebuild, a weak query %s, and it needs no leader afterwards', async (_, members, commands, when, outcome) => {
+  await using cluster = await start(1, members, 100_000)
+  const member = await cluster.settled()
+  const { group, disk } = member
+  for (let sent = 0; sent < commands; sent += 100) await cluster.run(Promise.all(Array.from({ length: 100 }, () => group.execute('kept'))))
+  const { index } = group.position.value
+  const query = () =>
+    group.query(null, { consistency: 'weak' }).then(
+      (answer) => (answer.index >= index ? 'current' : 'earlier'),
+      (error) => error.code,
+    )
+  const outcomes = []
+  const stop = group.position.listen((position) => {
+    // The member takes calls again only after it has reset its state.
+    if (position.index === 0) outcomes.push(when(group).then(query))
+  })
+  disk.plan({ call: 1, error: 'EIO' })
+  await expect(cluster.run(group.execute('lost'))).rejects.toMatchObject({ code: 'ERR_STORAGE' })
+  await cluster.until(() => outcomes.length > 0, 'the reopening')
+  stop()
+  expect(await cluster.run(outcomes[0])).toBe(outcome)
+  await cluster.run(group.query(null))
+  cluster.partition(member)
+  expect(await query()).toBe('current')
+})
+
+it('a rebuild also ends if the group has lost writes, so that the member cannot reach its former position', async () => {
+  await using cluster = await simGroup({ seed: 1, storage: 'durable', machine: () => new Journal(), quorum: 1 })
+  await cluster.settled()
+  const [current, ...restored] = cluster.members
+  await cluster.run(current.group.execute('copied'))
+  await cluster.converged()
+  const copies = restored.map(({ disk }) => ({ disk, copy: disk.copy() }))
+  for (let i = 0; i < 40; i++) await cluster.run(current.group.execute('later'))
+  const former = current.group.position.value.index
+  cluster.partition(current)
+  for (const member of restored) cluster.crash(member)
+  for (const { disk, copy } of copies) {
+    for (const path of disk.paths()) disk.put(path, undefined)
+    for (const path of copy.paths()) disk.put(path, copy.read(path))
+  }
+  for (const member of restored) await cluster.restart(member)
+  await cluster.run(restored[0].group.execute('meanwhile'))
+  cluster.heal()
+  await cluster.until(() => current.machine.lines.includes('meanwhile') && current.groups.unready().length === 0, 'the rejoin')
+  expect((await current.group.query(null, { consistency: 'weak' })).index).toBeLessThan(former)
+})

@@ -9,6 +9,7 @@ import { areAllVoters } from '../../logic/membership/reconfiguration.ts'
 import type { Cursor, Index, LineageId } from '../../logic/types.ts'
 import type { Bond, GroupEvent, Member } from '../../types.ts'
 import { membersOf, sameMembers } from './members.ts'
+import { Rebuild } from './rebuild.ts'
 
 const EVENTS_BACKLOG = 256
 
@@ -32,6 +33,7 @@ export class MemberView {
   readonly members: WatchSource<readonly Member[]> = createWatch<readonly Member[]>([])
   readonly bonds: WatchSource<readonly Bond[]> = createWatch<readonly Bond[]>([])
   readonly events: Broadcast<GroupEvent>
+  readonly rebuild: Rebuild = new Rebuild()
   lineage: LineageId | undefined
   /** Nodes of the group that this leader cannot reach, as last reported by the `apart` event. */
   apart: readonly PeerId[] = []
@@ -46,6 +48,8 @@ export class MemberView {
     this.#clock = clock
     this.events = createBroadcast({ backlog: EVENTS_BACKLOG, clock })
     this.#leaderLostAt = clock.monotonic()
+    // This listener comes first, because the others may read the state.
+    this.position.listen(({ index }) => this.rebuild.follow({ lineage: this.lineage, index }))
   }
 
   /** Time since the last leader was lost, or since the member started, ms. Meaningless while a leader is known. */

@@ -128,7 +128,9 @@ export async function read(
   const isEmpty = run.isOnDisk && !run.isClient && (run.applied.index === 0 || run.group.lineage === undefined)
   // It also opens again after it has run a migration that has failed in the group, and forgets its leader first.
   const mayReload = !run.isClient && sim.badDays?.migrations !== undefined && run.group.leader === undefined
-  const mayRefuse = (!isStrong && (isEmpty || mayReload)) || run.mayLackState
+  // While it rebuilds its state, only a leader lets them wait.
+  const hasGoneBack = !run.isClient && !run.group.isLeader && run.group.position.value.index < run.highestPosition
+  const mayRefuse = (!isStrong && (isEmpty || mayReload || hasGoneBack)) || run.mayLackState
   const began = sim.now
   // A client does not repeat a query whose replica has gone silent and then away.
   const mayEndEarly = (): boolean => {

@@ -19,14 +19,12 @@ export const reads: RegisterInvariant = {
         if (!run.isOpen || run.mayFail || index >= run.applied.index) return
         const problem = `${run.name} reports log position ${index}, but its state is that of index ${run.applied.index}`
         if (!run.isOnDisk) return fail(problem)
-        // A machine on disk opens before the log is read, so its member must refuse queries meanwhile.
+        // A machine on disk opens before the log is read, so its member must refuse or delay queries meanwhile.
         run.group.query(0, { consistency: 'weak' }).then(
-          () => fail(problem),
+          (answer) => answer.index === index && fail(problem),
           () => {},
         )
       },
-      // A member that reopens its store may show an earlier state (docs/reference/groups.md, a failing disk).
-      onOpened: (run) => void newest.delete(run),
       onRead: ({ run, index, seen, member, lineage }) => {
         // Skip reads made while the member is in no lineage. The member is then between two identities (incarnations),
         // and still shows the state of the previous one.

@@ -66,6 +66,10 @@ export function followGroup(sim: MembersSim, run: MemberRun, onFailed?: () => vo
     for await (const index of run.group.committed) sim.notify((probe) => probe.onCommitted?.(run, index))
   }
   void commits()
+  const positions = async (): Promise<void> => {
+    for await (const { index } of run.group.position) run.highestPosition = Math.max(run.highestPosition, index)
+  }
+  void positions()
 }
 
 export function groupEventText(sim: MembersSim, event: GroupEvent): string {

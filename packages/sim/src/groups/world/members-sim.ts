@@ -250,6 +250,8 @@ export abstract class MemberRun {
   #hasThrown = false
   /** Position of the last change that the member has applied. */
   applied: { index: Index; offset: number } = { index: 0, offset: 0 }
+  /** The highest position that the member's handle has reported. */
+  highestPosition: Index = 0
   readonly #sim: MembersSim
   #marked = 0
 
