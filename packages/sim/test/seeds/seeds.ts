@@ -13,7 +13,7 @@ export const PLAYING = { timeout: 120_000 * TIME_FACTOR }
 
 /** Regression seeds. They must pass, but a change of timing can move their faults, so only `SITUATIONS` says what they reach. */
 const REGRESSIONS: Partial<Record<WorldName, number[]>> = {
-  groups: [161, 345, 435, 466, 1660, 5359, 7413, 7420, 7462, 8099, 8128, 9071, 9464, 9474, 10056],
+  groups: [161, 345, 435, 466, 1660, 5359, 7413, 7420, 7462, 8099, 8128, 9071, 9408, 9420, 9464, 9474, 10056],
   collections: [966, 40046],
   network: [450, 3279, 5251],
   map: [1098, 1579, 1754, 7067, 7931, 9169],

@@ -14,6 +14,8 @@ export interface ModelFile {
   wasDamaged?: boolean
   /** Whether a fault has struck before the last install. A member that was moving has then saved its own state between two marks. */
   isInstallCut?: boolean
+  /** Whether the last checkpoint was written beside a transfer, with no command since. A member that sets its state aside does that. */
+  mayBeAside?: boolean
 }
 
 /** A version of the program. */
@@ -106,6 +108,7 @@ export class DiskRegisterMachine implements Contract {
     if (this.isOpen) this.#around.misused('is recovered while it is open')
     this.#around.reach('in recover')
     if (!isDamaged && this.#file.damage === 'at the start') throw this.#around.damaged()
+    if (this.#file.mayBeAside === true) this.#file.isInstallCut = true
     const saved = isDamaged ? undefined : this.#file.saved
     this.isOpen = true
     this.#load(saved ?? INITIAL, false)
@@ -119,6 +122,7 @@ export class DiskRegisterMachine implements Contract {
     this.#traits.onApplying(context.index)
     if ((context.rulesVersion ?? 0) !== this.#rules) this.#around.misused(`has rules ${this.#rules}, and not ${context.rulesVersion}`)
     this.#changes.push(change.id)
+    this.#file.mayBeAside = false
     return this.#registers.apply(change, context)
   }
 
@@ -143,6 +147,7 @@ export class DiskRegisterMachine implements Contract {
     this.#reach(`before ${what}`)
     if (this.#hasReceived) this.#file.isInstallCut = false
     this.#file.saved = { state: this.#registers.snapshot(), rules: this.#rules, note }
+    this.#file.mayBeAside = this.#receiver !== undefined
     if (!this.#isOfFile) this.#file.damage = undefined
     this.#isOfFile = true
     this.#changes = []

@@ -4,13 +4,14 @@ import { diskOf } from '../world/lifecycle.ts'
 import { commandsOfLog } from '../world/lineage-model.ts'
 import type { MemberRun } from '../world/members-sim.ts'
 import type { LogMirror } from '../world/mirror.ts'
+import type { GroupOracle, SeenEntry } from '../world/oracle.ts'
 
 /** Time for which a member may still act on what a peer has told it of its lineage, in ms. */
 const HEARD_MS = 3_000
 
 /**
  * Judges each step by which a member leaves its lineage, or a leader ends it. The other lineage must have every command of that
- * member's log, committed or not. At the end, an acknowledged command may be missing only if a directory that had it is gone.
+ * member's log, committed or not, unless it `isOverruled`. At the end, an acknowledged command may be missing only if a directory that had it is gone.
  */
 export const keptCommands: RegisterInvariant = {
   name: 'no-command-is-dropped',
@@ -23,7 +24,7 @@ export const keptCommands: RegisterInvariant = {
     /** For each lineage, the last time at which a member has left it. */
     const leftAt = new Map<LineageId, number>()
     const judge = (run: MemberRun, step: string, from: LineageId, log: LogMirror, targets: readonly LineageId[]): void => {
-      const commands = commandsOfLog(run.oracle, from, log)
+      const commands = commandsOfLog(run.oracle, from, log).filter((entry) => !isOverruled(run.oracle, from, entry))
       const lacks = targets.map((to) => ({ to, entry: commands.find((entry) => !run.oracle.isCommittedIn(to, entry)) }))
       if (commands.length === 0 || lacks.some(({ entry }) => entry === undefined)) return
       const why = lacks.map(({ to, entry }) => `${to.slice(0, 8)} lacks its commands at index ${entry?.index} of term ${entry?.term}`)
@@ -69,4 +70,10 @@ export const keptCommands: RegisterInvariant = {
       },
     }
   },
+}
+
+/** Whether the lineage has committed another entry at that index. Only restored volumes can then have acknowledged this one. */
+function isOverruled(oracle: GroupOracle, lineage: LineageId, entry: SeenEntry): boolean {
+  const committed = oracle.lineages.get(lineage)?.committed.get(entry.index)
+  return !oracle.isRestored && committed !== undefined && committed !== entry
 }

@@ -28,6 +28,9 @@ export const rewrites: RegisterInvariant = {
         if (oracle.isRestored && (event.term <= highest || lacksCommitted(run, lineage))) onRewrite(run)
       },
       onWarning: (machine, text) => {
+        // A fault during a move can cause one `diverged` (docs/protocol/checkpoints.md). `nobody-fails` judges that event.
+        const mayDiffer = sim.runs.some((run) => run.proc.machine === machine && run.mayHaveOwnRoot)
+        if (mayDiffer && text.includes("state differs from the majority's")) return
         if (reportsContradiction(text) && !sim.oracles.some(({ isRestored }) => isRestored) && !sim.hasFlippedBit)
           fail(`${machine.plan.label} warns, although no volume was restored: ${text}`)
       },
