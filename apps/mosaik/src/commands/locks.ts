@@ -1,4 +1,3 @@
-import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { constants } from 'node:os'
 import { Option, type ProgramCommand } from '@mosaik/cli'
@@ -7,6 +6,7 @@ import { spawn } from 'cross-spawn'
 import { allDetailsOf, nodeName } from '../data/collections/details.ts'
 import { quoted, sanitize } from '../terminal/text.ts'
 import { actionCommand, type ActionFlags, type ActionRun, durationFlag } from './actions.ts'
+import { endCommand } from './end-command.ts'
 
 interface Flags {
   readonly shared?: boolean
@@ -17,11 +17,6 @@ type LocksRun = ActionRun<LocksWriter, Flags>
 
 /** The exit codes of `run` that are not the command's own. The last two are those of a shell. */
 const [NOT_ACQUIRED, LOST, NOT_EXECUTABLE, NOT_FOUND] = [124, 125, 126, 127]
-/**
- * Time between SIGTERM and SIGKILL for the command, ms. One second after a request to stop, this program closes its
- * network, which frees the lock. The command must have ended by then.
- */
-const KILL_MS = 800
 
 class ExitError extends Error {
   readonly exitCode: number
@@ -69,7 +64,7 @@ function listLocks({ handle, client, options, output, screen }: LocksRun): void 
 }
 
 async function runLocked(run: LocksRun): Promise<void> {
-  const { client, options, output, signal } = run
+  const { options, output, signal } = run
   const [name = '', file = '', ...args] = options.words
   await using lock = await acquire(run, name)
   const stop = AbortSignal.any([signal, lock.signal])
@@ -77,17 +72,14 @@ async function runLocked(run: LocksRun): Promise<void> {
   output.value({ lock: name, mode: lock.mode, token: lock.token })
   const child = spawn(file, args, { stdio: 'inherit', env: { ...process.env, MOSAIK_LOCK_TOKEN: String(lock.token) } })
   using ending = new DisposableStack()
-  const terminate = (): void => {
-    // On Windows a batch file runs in cmd.exe. Ending only that process would leave the work running without the lock.
-    if (process.platform === 'win32') execFile('taskkill', ['/pid', String(child.pid), '/t', '/f'], () => child.kill())
-    else child.kill('SIGTERM')
-    ending.defer(client.network.discovery.endpoint.clock.after(KILL_MS, () => void child.kill('SIGKILL')))
-  }
+  let ended: Promise<void> | undefined
+  const terminate = (): void => void (ended = endCommand(child))
   stop.addEventListener('abort', terminate)
   ending.defer(() => stop.removeEventListener('abort', terminate))
   const [code, endedBy] = (await once(child, 'exit').catch((error: NodeJS.ErrnoException) => {
     throw new ExitError(error.code === 'ENOENT' ? NOT_FOUND : NOT_EXECUTABLE, `${quoted(file)} cannot be started: ${error.message}`)
   })) as [number | null, NodeJS.Signals]
+  await ended
   if (lock.signal.aborted && !signal.aborted)
     throw new ExitError(LOST, `the lock ${quoted(name)} was lost while ${quoted(file)} ran: ${(lock.signal.reason as Error).message}`)
   if (code === null) throw new ExitError(128 + constants.signals[endedBy], `${quoted(file)} was ended by ${endedBy}`)

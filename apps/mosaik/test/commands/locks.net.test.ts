@@ -1,5 +1,7 @@
+import { once } from 'node:events'
+import { createServer } from 'node:net'
 import { createNetwork } from '@mosaik/node'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { locks as command } from '../../src/commands/locks.ts'
 import { Locks } from './coordination.ts'
 import { createScene } from './scene.ts'
@@ -47,4 +49,31 @@ it('kills the command when the lock is lost', async () => {
   await using scene = await start()
   const onValue = (): void => void scene.ann.close()
   expect(await scene.exitCodeOf(['--', ...STUBBORN], { onValue })).toBe(125)
+})
+
+/** Connects to a port, reports SIGTERM there, and otherwise ignores it. It ends with the connection. */
+const WORKER = `
+  process.on('SIGTERM', () => socket.write('SIGTERM'))
+  const socket = require('node:net').connect(process.argv[1], '127.0.0.1').resume()`
+
+it.each([
+  ['ends at once', '', process.platform],
+  ['waits for it', 'trap true TERM;', process.platform],
+  ['runs on a system without /proc', '', 'darwin'],
+])('also ends the work that a script has started, if the script %s', async (_, trap, platform) => {
+  await using scene = await start()
+  await using server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const stop = new AbortController()
+  const script = `${trap} ("$0" -e "$1" ${server.address().port}; true); true`
+  const exitCode = scene.exitCodeOf(['--', 'sh', '-c', script, process.execPath, WORKER], { signal: stop.signal })
+  const [worker] = await once(server, 'connection')
+  onTestFinished(() => worker.destroy())
+  const received = worker.setEncoding('utf8').toArray()
+  using _platform = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform)
+  const stoppedAt = performance.now()
+  stop.abort()
+  await exitCode
+  expect(performance.now() - stoppedAt, 'the lock is held until SIGKILL').toBeGreaterThan(700)
+  expect(await received).toEqual(['SIGTERM'])
 })
