@@ -1,8 +1,9 @@
 // @module-tag slow
-import { defineMap, groupKey } from '@mosaik/node'
+import { defineMap, fileLog, groupKey } from '@mosaik/node'
 import { readLog } from '@mosaik/raft/internal'
 import { expect, it } from 'vitest'
 import { sqlMachine } from '../../../../packages/sqlite/test/support.ts'
+import { newestState } from '../../src/data/history/driver/seek.ts'
 import { Coverage } from '../../src/data/history/logic/coverage.ts'
 import { createLedger } from './machines.ts'
 import { inShop, KEY, keysIn, openBoth, openPrices } from './shop.ts'
@@ -309,6 +310,37 @@ it('has both sides of a partition once they have merged, whichever side it has f
       expect(shop.files('.gz')).toHaveLength(followed === 2 ? 2 : 1)
     })
 })
+
+it('warns that the latest state follows a start with empty disks, and names a time that leads to the lost data', () =>
+  inShop(
+    openPrices,
+    async (shop) => {
+      const warningsOfLatest = async () => {
+        const warnings = []
+        await newestState(await shop.history(), (text) => warnings.push(text))
+        return warnings
+      }
+      const archiver = await shop.follow({ baseEvery: MINUTE_MS })
+      await shop.pods[0].prices.set('hat', 1)
+      await shop.wait(2 * MINUTE_MS)
+      expect([shop.files('.json').length > 1, await warningsOfLatest()]).toEqual([true, []])
+
+      const storage = (id) => fileLog(`/data/${id}`, { disk: shop.world.disk('empty').mount() })
+      await shop.restart(shop.pods[0], { groups: { storage } })
+      // The simulated replica has a new address, which only a new archiver learns.
+      await archiver.stop()
+      await shop.pods[0].network.ready()
+      await shop.follow({ baseEvery: MINUTE_MS })
+      await shop.wait(3 * MINUTE_MS)
+      expect(keysIn(await shop.stateAt('latest'))).toEqual([])
+      const warnings = await warningsOfLatest()
+      expect(warnings).toEqual([expect.stringMatching(/^the database shop.* may lack earlier data/)])
+      const until = Date.parse(/--until (\S+)"/.exec(warnings[0])[1])
+      const before = (await shop.moments()).findLast(({ to }) => to <= until)
+      expect(keysIn(await shop.stateAt(before.to))).toEqual(['hat'])
+    },
+    ALONE,
+  ))
 
 it('explains a gap by its lasting reason', () =>
   inShop(
