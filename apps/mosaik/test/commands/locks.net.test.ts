@@ -57,10 +57,10 @@ const WORKER = `
   const socket = require('node:net').connect(process.argv[1], '127.0.0.1').resume()`
 
 it.each([
-  ['ends at once', '', process.platform],
-  ['waits for it', 'trap true TERM;', process.platform],
-  ['runs on a system without /proc', '', 'darwin'],
-])('also ends the work that a script has started, if the script %s', async (_, trap, platform) => {
+  ['ends at once', '', process.platform, ['SIGTERM']],
+  ['waits for it, and so may still need it', 'trap true TERM;', process.platform, []],
+  ['runs on a system without /proc', '', 'darwin', ['SIGTERM']],
+])('also ends the work that a script has started, if the script %s', async (_, trap, platform, signals) => {
   await using scene = await start()
   await using server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -75,5 +75,5 @@ it.each([
   stop.abort()
   await exitCode
   expect(performance.now() - stoppedAt, 'the lock is held until SIGKILL').toBeGreaterThan(700)
-  expect(await received).toEqual(['SIGTERM'])
+  expect(await received).toEqual(signals)
 })
