@@ -311,7 +311,7 @@ it('has both sides of a partition once they have merged, whichever side it has f
     })
 })
 
-it('warns that the latest state follows a start with empty disks, and names a time that leads to the lost data', () =>
+it.each(['an empty', 'a restored'])('warns that the latest state follows a start with %s disk, and leads to the lost data', (kind) =>
   inShop(
     openPrices,
     async (shop) => {
@@ -321,11 +321,12 @@ it('warns that the latest state follows a start with empty disks, and names a ti
         return warnings
       }
       const archiver = await shop.follow({ baseEvery: MINUTE_MS })
+      const disk = kind === 'an empty' ? shop.world.disk('empty') : shop.world.disk('a').copy()
       await shop.pods[0].prices.set('hat', 1)
       await shop.wait(2 * MINUTE_MS)
       expect([shop.files('.json').length > 1, await warningsOfLatest()]).toEqual([true, []])
 
-      const storage = (id) => fileLog(`/data/${id}`, { disk: shop.world.disk('empty').mount() })
+      const storage = (id) => fileLog(`/data/${id}`, { disk: disk.mount() })
       await shop.restart(shop.pods[0], { groups: { storage } })
       // The simulated replica has a new address, which only a new archiver learns.
       await archiver.stop()
@@ -340,7 +341,8 @@ it('warns that the latest state follows a start with empty disks, and names a ti
       expect(keysIn(await shop.stateAt(before.to))).toEqual(['hat'])
     },
     ALONE,
-  ))
+  ),
+)
 
 it('explains a gap by its lasting reason', () =>
   inShop(

@@ -4,7 +4,7 @@ import { shortId } from '@mosaik/core'
 import { describeMissing, isMoment, MOMENT_MS } from '../logic/moments.ts'
 import { utcText } from '../logic/times.ts'
 import { epochIn, stampIn, timeIn } from '../wire/names.ts'
-import { findNewLineages } from './find-new-lineages.ts'
+import { findBreaks } from './find-breaks.ts'
 import type { History, JudgedRound } from './reader.ts'
 
 /** How far from a time in a gap the nearest moments are looked for, ms. */
@@ -56,7 +56,7 @@ export async function newestState(history: History, warn?: (text: string) => voi
   const isNear = ({ epoch, to }: JudgedRound): boolean => epoch === moment.epoch && to - moment.to <= MOMENT_MS
   if (isNear(partial)) {
     if (!isNear(last)) warn?.(`the archiver ran until ${utcText(last.to)}, but its last round cannot be restored${explain(last)}`)
-    if (warn !== undefined) for (const warning of await findNewLineages(history.options, moment)) warn(warning)
+    if (warn !== undefined) for (const warning of await findBreaks(history, moment)) warn(warning)
     return moment
   }
   const message = `the last moment with all groups is ${utcText(moment.to)}, which you can pass to --at. Some groups reach up to ${utcText(partial.to)}`
