@@ -54,6 +54,11 @@ export class KeyHolders implements ReportScreen {
     return this.#holders.has(group)
   }
 
+  /** Whether a node has proved any of the keys, in any poll. */
+  get hasFoundAnyGroup(): boolean {
+    return this.#provedKeys.size > 0
+  }
+
   /** Whether a node has proved, in any poll, that a group has this key. */
   hasFoundGroupOf(groupSecret: string): boolean {
     return this.#provedKeys.has(hashOfKey(groupKey(groupSecret)))

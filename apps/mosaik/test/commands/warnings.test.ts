@@ -24,6 +24,10 @@ it('group warns if it is passed a secret that no node proves', { tags: ['slow'] 
     expect(await warningsOf('group sql --group-secret sesame')).toEqual([])
     expect(await warningsOf(`group sql --group-secret ${readKeyOf(groupKey('sesame'))}`)).toEqual([])
     expect(await warningsOf('group shop --collection-secret hush')).toEqual([])
+    expect(await warningsOf('group shop --group-secret sesame')).toEqual([])
+    expect(await warningsOf('group sql --collection-secret hush')).toEqual([])
+    expect(await warningsOf('group shop --group-secret wrong')).toEqual(unproved)
+    expect(await warningsOf('group shop --group-secret sesame --collection-secret wrong')).toEqual(unproved)
   }),
 )
 
